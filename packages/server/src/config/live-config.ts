@@ -13,6 +13,7 @@ export class LiveConfig<Values extends Config = Config> {
   /** The keys of this node. */
   readonly schema: ConfigSchema
   #current: Values
+  #persistent: Values
   /** The values at startup, before `resolve`. */
   readonly #initial: ConfigInput
   readonly #file: string | undefined
@@ -28,6 +29,7 @@ export class LiveConfig<Values extends Config = Config> {
   constructor(schema: ConfigSchema, config: Values, file?: string, logger: Logger = silentLogger()) {
     this.schema = schema
     this.#current = config
+    this.#persistent = config
     this.#initial = config
     this.#file = file
     this.#logger = logger
@@ -39,11 +41,20 @@ export class LiveConfig<Values extends Config = Config> {
   }
 
   /**
+   * The values without the changes that were made with `persist: false`.
+   * @internal
+   */
+  get persistent(): Values {
+    return this.#persistent
+  }
+
+  /**
    * Replaces values such as `auto` with those that the node has chosen at startup.
    * @internal
    */
   resolve(values: Partial<Config>): void {
     this.#current = { ...this.#current, ...values }
+    this.#persistent = { ...this.#persistent, ...values }
   }
 
   /** Calls `listener` after each change, for components that cache values. Its errors are logged. */
@@ -64,6 +75,7 @@ export class LiveConfig<Values extends Config = Config> {
     const online = [...this.schema.keys].filter(([, { isOnline }]) => isOnline).map(([key]) => [key, loaded[key]])
     const updated = { ...this.#current, ...Object.fromEntries(online) }
     checkRelatedKeys(updated)
+    this.#persistent = updated
     this.#replace(updated)
     const differs = (key: string, values: ConfigInput) => !isDeepStrictEqual(loaded[key], values[key])
     return [...this.schema.keys.keys()].filter((key) => differs(key, updated) && differs(key, this.#initial))
@@ -109,6 +121,7 @@ export class LiveConfig<Values extends Config = Config> {
       rejections.push((error as Error).message)
     }
     if (rejections.length > 0) throw new ConfigError('SERVER_CONFIG_CHANGE', rejections.join('\n'))
+    if (options.persist !== false) this.#persistent = { ...this.#persistent, ...parsedValues }
     this.#replace(updated)
     if (options.persist === false) return
 

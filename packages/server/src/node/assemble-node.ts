@@ -184,7 +184,7 @@ async function openDirectory({ parts, context, stack }: NodeRuntime): Promise<Da
 function saveSettingsOnChange({ context: { config }, stack, closing }: NodeRuntime, directory: DataDirectory): void {
   let saving = Promise.resolve()
   const save = () => {
-    const settings = serverSettings(config.schema, config.current, directory.settings)
+    const settings = serverSettings(config.schema, config.persistent, directory.settings)
     return directory.bindToCluster(directory.clusterId!, directory.requiredDirectories, settings)
   }
   config.onChange(() => {

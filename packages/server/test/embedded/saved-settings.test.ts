@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { physicalMs, systemClock } from '@stratakv/core'
-import { configSchema, StorageNode } from '@stratakv/server'
+import { configSchema, defineModule, gc, type LiveConfig, StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
 import type { DataSettings, SavedSettings } from '../../src/data-directory/marker.ts'
 import { serverSettings } from '../../src/data-directory/saved-settings.ts'
@@ -57,6 +57,24 @@ it("saves a server's online change, for an application that opens the directory 
   const dataDir = temporaryDirectory()
   const node = await StorageNode.open({ dataDir })
   await node.changeConfig({ 'gc.life-time': '24h' })
+  await node.close()
+  expect(JSON.parse(readFileSync(join(dataDir, 'STRATAKV'), 'utf8')).settings.values).toEqual(values)
+})
+
+it('does not save a change with persist: false, even along with a later one', async () => {
+  const dataDir = temporaryDirectory()
+  let config!: LiveConfig
+  const modules = [
+    defineModule({
+      name: 'config',
+      setup(node) {
+        config = node.config
+      },
+    }),
+  ]
+  const node = await StorageNode.open({ dataDir, modules: [gc(), ...modules] })
+  await config.change({ 'gc.enable': false }, { persist: false })
+  await config.change({ 'gc.life-time': '24h' })
   await node.close()
   expect(JSON.parse(readFileSync(join(dataDir, 'STRATAKV'), 'utf8')).settings.values).toEqual(values)
 })
