@@ -95,6 +95,27 @@ it('a member that a start with an empty directory has replaced takes its place b
   await group.stop()
 })
 
+it('a replaced member stops if its address leads to its successor', async () => {
+  const { group, leader, machines } = await startedGroup(6)
+  const at = machines.findIndex((machine) => machine !== leader)
+  const original = machines[at]!
+  const { self } = original.member!
+  original.crash()
+  const successor = new GroupMachine(group, original.address, 'successor')
+  machines[at] = successor
+  successor.disk = new GroupMachine(group, 'empty:1').disk
+  await group.clock.settle(successor.start(), 1000)
+  const isMember = () => leader.member!.members.some(({ id }) => id === self.id)
+  await group.until(() => !isMember())
+
+  const old = withDiskOf(group, original, 'old:1')
+  machines.push(old)
+  await group.clock.settle(old.start({ clientUrls: self.clientUrls, name: self.name }), 1000)
+  expect(await group.clock.settle(old.member!.failed, 20_000)).toHaveProperty('code', 'PD_MEMBER_REMOVED')
+  expect(isMember()).toBe(false)
+  await group.stop()
+})
+
 it('a rebuilt PD stops the old members, and forms a new group with empty ones', async () => {
   const { group, machines } = await startedGroup(4)
   for (const machine of machines) machine.crash()

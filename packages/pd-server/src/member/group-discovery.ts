@@ -198,7 +198,8 @@ export class GroupDiscovery {
   async #join(address: string): Promise<string> {
     const { rpc, self } = this.#deps
     try {
-      await rpc.unary(address, memberMethods.join, self, { timeoutMs: this.#options.timeoutMs })
+      const { isRemoved } = await rpc.unary(address, memberMethods.join, self, { timeoutMs: this.#options.timeoutMs })
+      if (isRemoved && !this.#isClosed) this.#deps.onRejected({ isRemoved })
       return `a snapshot from ${address}`
     } catch (error) {
       return `${address} to accept this member (${(error as Error).message})`

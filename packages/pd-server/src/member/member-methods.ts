@@ -41,6 +41,11 @@ export interface MemberResponse {
   readonly activeAt?: string | undefined
 }
 
+export interface DescribeRequest {
+  /** Also asks for this cluster record. Only start counts, which are named `/stratakv/starts/...`, are returned. */
+  readonly startCountName?: string | undefined
+}
+
 /** A member's description of itself, used for group discovery. */
 export interface DescribeResponse {
   readonly self: MemberInfo
@@ -51,6 +56,8 @@ export interface DescribeResponse {
   readonly leader: MemberInfo | undefined
   /** The addresses of the group's members. Version 0.1.0 omits them. */
   readonly memberAddresses?: readonly string[] | undefined
+  /** The requested start count as this member has applied it, so it may be out of date. */
+  readonly startCount?: string | undefined
   /** The member's sorted join list; `undefined` if it has none. */
   readonly join: readonly string[] | undefined
 }
@@ -139,9 +146,9 @@ export const memberMethods = {
   step: defineMethod('Step', raftRequestCodec, jsonCodec<MemberResponse>()),
   snapshot: defineMethod('Snapshot', snapshotRequestCodec, jsonCodec<MemberResponse>()),
   /** Returns the member's identity, cluster and leader. Its wire name is `Look`. */
-  describe: defineMethod('Look', jsonCodec<Record<string, never>>(), jsonCodec<DescribeResponse>()),
+  describe: defineMethod('Look', jsonCodec<DescribeRequest>(), jsonCodec<DescribeResponse>()),
   /** Requests that the leader add the sender to the group, or update its name and URLs. */
-  join: defineMethod('Join', jsonCodec<MemberInfo>(), jsonCodec<Record<string, never>>()),
+  join: defineMethod('Join', jsonCodec<MemberInfo>(), jsonCodec<{ readonly isRemoved?: boolean }>()),
 } as const
 
 const isDescribeResponse = is.having<DescribeResponse>({
@@ -150,6 +157,7 @@ const isDescribeResponse = is.having<DescribeResponse>({
   rebuiltAtMs: is.optional(is.unsigned),
   leader: is.optional(isMemberInfo),
   memberAddresses: is.optional(is.arrayOf(is.string)),
+  startCount: is.optional(is.string),
   join: is.optional(is.arrayOf(is.string)),
 })
 
@@ -158,10 +166,11 @@ export async function describeMember(
   rpc: Rpc,
   address: string,
   timeoutMs: number,
+  request: DescribeRequest = {},
 ): Promise<DescribeResponse | undefined> {
   try {
     // During the channel's reconnect backoff, a member that is running would look unreachable.
-    const response = await rpc.unary(address, memberMethods.describe, {}, { timeoutMs, skipBackoff: true })
+    const response = await rpc.unary(address, memberMethods.describe, request, { timeoutMs, skipBackoff: true })
     return isDescribeResponse(response) === undefined ? response : undefined
   } catch {
     return undefined

@@ -12,9 +12,10 @@ import {
   type Timer,
   unary,
 } from '@stratakv/core'
-import { checkArgument, queueMicrotask } from '@stratakv/core/internal'
+import { checkArgument, queueMicrotask, toHex } from '@stratakv/core/internal'
 import { resolvePdConfig } from '@stratakv/pd-scheduler/internal'
 import { defaultVersion } from '../cluster-version.ts'
+import { decodeEntry, type EntryJson } from '../etcd-entry.ts'
 import { metadataKeys, PersistedValues } from '../persisted-values.ts'
 import {
   defaultRewriteAfterBytes,
@@ -46,7 +47,7 @@ import {
   type MemberId,
   type MemberInfo,
 } from './member-info.ts'
-import { type DescribeResponse, type MemberResponse, memberMethods } from './member-methods.ts'
+import { type DescribeResponse, describeMember, type MemberResponse, memberMethods } from './member-methods.ts'
 import { MemberNode, type MemberNodeOptions } from './member-node.ts'
 import { MemberRaftLog } from './member-raft-log.ts'
 import { type MemberTiming, type MemberTimingOptions, memberTiming } from './member-timing.ts'
@@ -269,13 +270,14 @@ export class PlacementDriverMember {
   get methods(): MethodBinding[] {
     return [
       ...this.#transport.methods,
-      unary(memberMethods.describe, (): DescribeResponse => {
+      unary(memberMethods.describe, (request): DescribeResponse => {
         const cluster = this.clusterId?.toString()
         const memberAddresses = this.#members.map(addressOfMember)
         return {
           self: this.self,
           cluster,
           memberAddresses,
+          startCount: this.#appliedStartCount(request?.startCountName),
           rebuiltAtMs: this.#rebuiltAtMs,
           leader: this.leader,
           join: this.#joinList,
@@ -284,6 +286,7 @@ export class PlacementDriverMember {
       unary(memberMethods.join, async (info) => {
         try {
           await this.#checkIdentity(info)
+          if (await this.#hasLostAddress(info)) return { isRemoved: true }
           await this.addMember(info)
           return {}
         } catch (error) {
@@ -451,6 +454,26 @@ export class PlacementDriverMember {
     if (progress === undefined || this.#addresses.tryAccept(info)) return
     const activeAt = await this.#addresses.verifyMove(info, { mayBeEmpty: progress.match === 0 })
     if (activeAt !== undefined) throw duplicateMemberError(info.id, activeAt)
+  }
+
+  /**
+   * True for a replaced member whose address still leads to its successor, as when a DNS name was moved to a new machine.
+   * @throws RpcStatusError UNAVAILABLE if nobody responds there; the sender retries
+   */
+  async #hasLostAddress(info: MemberInfo): Promise<boolean> {
+    if (formerMembership(this.#directory.store, info) !== 'replaced') return false
+    const address = addressOfMember(info)
+    const response = await describeMember(this.#deps.rpc, address, this.#electionTimeoutMs)
+    if (response === undefined)
+      throw new RpcStatusError(rpcStatus.unavailable, `cannot confirm that member ${info.id} is at ${address}`)
+    return response.self.id !== info.id
+  }
+
+  #appliedStartCount(name: unknown): string | undefined {
+    if (typeof name !== 'string' || !name.startsWith('/stratakv/starts/')) return undefined
+    const hexKey = toHex(new TextEncoder().encode(name))
+    const json = new PersistedValues(this.#directory.store).json<EntryJson>(metadataKeys.etcd(hexKey))
+    return json && new TextDecoder().decode(decodeEntry(json, hexKey).value)
   }
 
   get #rebuiltAtMs(): number | undefined {
