@@ -6,6 +6,7 @@ import { applyJoinList } from '../src/config/join-list.ts'
 import type { Config } from '../src/config/keys.ts'
 import type { MachineAddresses } from '../src/config/machine-addresses.ts'
 import { checkMemberAddress, checkStoreAddresses } from '../src/config/remote-cluster.ts'
+import { freeAddress, temporaryDirectory } from './support/composition.ts'
 
 const names: Readonly<Record<string, string>> = { db1: '127.0.1.1', db2: '10.0.0.2', db3: '10.0.0.3' }
 
@@ -120,8 +121,13 @@ describe('a node in a join list', () => {
 
 describe('a loopback address', () => {
   const refusal = (key: string) => ({ code: 'SERVER_LOOPBACK_ADDRESS', message: expect.stringContaining(key) })
-  const checkStore = (given: Partial<Config>, pd: string, peers: string[] = []) =>
-    checkStoreAddresses(configSchema().complete({ ...given, 'pd.endpoints': [pd] }), peers, silentLogger(), machine)
+  const checkStore = (given: Partial<Config>, pd: string, addresses: string[] = [], isPresent = async () => true) =>
+    checkStoreAddresses(
+      configSchema().complete({ ...given, 'pd.endpoints': [pd] }),
+      { addresses, isPresent },
+      silentLogger(),
+      machine,
+    )
   const checkMember = async (join: string) => {
     const given = configSchema().complete({ 'embedded-pd.join': join.split(',') })
     return checkMemberAddress(await applyJoinList(given, machine), machine)
@@ -139,6 +145,11 @@ describe('a loopback address', () => {
     },
   )
 
+  it('is accepted if the stores on other machines are gone, as after a move of the cluster', async () => {
+    await expect(checkStore({}, 'db1:2379', ['db2:1'])).rejects.toMatchObject(refusal('db2:1'))
+    expect(await checkStore({}, 'db1:2379', ['db2:1'], async () => false)).toBe(false)
+  })
+
   it('is not advertised for the status port', async () => {
     const given = { 'server.addr': '10.0.0.1:1' }
     expect(await checkStore(given, 'db2:2379')).toBe(true)
@@ -150,6 +161,28 @@ describe('a loopback address', () => {
   it('is refused for a PD member only if the list has another machine', async () => {
     await expect(checkMember('127.0.0.1:2379,db2:2379')).rejects.toMatchObject(refusal('embedded-pd.advertise-addr'))
     await checkMember('127.0.0.1:2379,127.0.0.1:2479')
+  })
+
+  it("keeps the store on PD's machine from restarting while a store on another machine runs", async () => {
+    await using directory = await temporaryDirectory()
+    const config = { 'server.addr': '127.0.0.1:0', 'embedded-pd.addr': '127.0.0.1:0' } as const
+    const open = () => StorageNode.open({ dataDir: directory.path, config })
+    // This address is not that of an interface, so it counts as another machine's, but it can be reached.
+    const remote = (address: string) => ({
+      'server.addr': address,
+      'server.advertise-addr': address.replace('127.0.0.1', '[::ffff:127.0.0.1]'),
+    })
+    await using first = await StorageNode.open({ dataDir: directory.path, config })
+    const { pd } = await first.serve()
+    await using second = await StorageNode.open({
+      config: { ...remote(await freeAddress()), 'storage.engine': 'memory', 'pd.endpoints': [pd] },
+    })
+    await second.serve()
+    await first.close()
+
+    await expect(open()).rejects.toMatchObject(refusal('::ffff:127.0.0.1'))
+    await second.close()
+    await (await open()).close()
   })
 
   it('keeps a node from registering with a cluster that has a store on another machine', async () => {

@@ -23,7 +23,7 @@ describe('a start from an old copy of a directory', () => {
   it.each([
     ['store-1', 'this store'],
     ['pd', 'this PD member'],
-  ])('of %s in a cluster ends with advice, for good', async (name, subject) => {
+  ])('of %s in a cluster ends with advice, and only the right directory starts again', async (name, subject) => {
     const root = await testDirectory()
     const pds = await freeAddresses(3)
     const machines = pds.map((pd, index) => ({
@@ -46,7 +46,7 @@ describe('a start from an old copy of a directory', () => {
     await nodes[2]!.stop('SIGTERM')
     await cp(`${root}/2/${name}`, `${root}/copy`, { recursive: true })
     // Only Raft can detect this copy, like one that was taken during the last run.
-    await rm(`${root}/copy/STARTS`)
+    await rm(`${root}/copy/STARTS`, { force: true })
 
     // The first machine leads throughout, and while the second is down it commits nothing without the third.
     const third = await startNode(machines[2]!)
@@ -68,7 +68,8 @@ describe('a start from an old copy of a directory', () => {
     const second = await startNode(machines[1]!)
     await third.stop('SIGKILL')
 
-    await putBack(`${root}/copy`, `${root}/2/${name}`)
+    await rename(`${root}/2/${name}`, `${root}/right`)
+    await rename(`${root}/copy`, `${root}/2/${name}`)
     const advice = `${subject} was started from an old copy`
     const stderr = await startNode(machines[2]!).then(
       async (node) => {
@@ -88,6 +89,10 @@ describe('a start from an old copy of a directory', () => {
       code: 1,
       stderr: expect.stringContaining('earlier run'),
     })
+
+    // The copy has not outdated the right directory.
+    await putBack(`${root}/right`, `${root}/2/${name}`)
+    await startNode(machines[2]!)
   })
 
   it('of the only PD is refused, because it would issue ids again', async () => {

@@ -16,13 +16,24 @@ export async function checkStoreIsStopped(
   const { clusterId, storeId } = store
   const registered = (await placementDriver.isBootstrapped()) ? await placementDriver.store(storeId) : undefined
   if (registered === undefined || registered.address === store.address || registered.address.endsWith(':0')) return
-  const isRunning = await performHandshake(rpc, registered.address, { clusterId, from: 0, to: storeId }).then(
-    () => true,
-    () => false,
-  )
-  if (isRunning)
+  if (await isStoreRunning(rpc, { clusterId, storeId, address: registered.address }))
     throw new GrpcSetupError(
       'GRPC_DUPLICATE_STORE',
       `store ${storeId} is already running at ${registered.address}, so this data directory is a copy. To move the store, stop it first. To add a store, start it with an empty data directory`,
     )
+}
+
+/** True if the store with this ID responds at `address`, given as `host:port`. Never rejects. */
+export function isStoreRunning(
+  rpc: Rpc,
+  {
+    clusterId,
+    storeId,
+    address,
+  }: { readonly clusterId: ClusterId; readonly storeId: StoreId; readonly address: string },
+): Promise<boolean> {
+  return performHandshake(rpc, address, { clusterId, from: 0, to: storeId }).then(
+    () => true,
+    () => false,
+  )
 }

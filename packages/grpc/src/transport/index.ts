@@ -9,6 +9,6 @@
  */
 
 export { GrpcSetupError } from '../grpc-setup-error.ts'
-export { checkStoreIsStopped } from './duplicate-store.ts'
+export { checkStoreIsStopped, isStoreRunning } from './duplicate-store.ts'
 export { GrpcTransport, type GrpcTransportDeps, type GrpcTransportOptions } from './grpc-transport.ts'
 export { StoreProber, type StoreProberDeps } from './store-prober.ts'

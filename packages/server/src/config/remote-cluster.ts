@@ -26,12 +26,12 @@ export async function checkMemberAddress(config: Config, machine = localMachineA
  * Checks that the other machines of the cluster, if there are any, can reach this store. Resolves to true if they cannot
  * reach its status port, which must then not be advertised. That is no error, because it is the default.
  *
- * @param peers the addresses of other stores
+ * @param peers the addresses of other stores, and whether one on another machine is still there
  * @throws SERVER_LOOPBACK_ADDRESS
  */
 export async function checkStoreAddresses(
   config: Config,
-  peers: readonly string[],
+  peers: { readonly addresses: readonly string[]; isPresent(address: string): Promise<boolean> },
   logger: Logger,
   machine = localMachineAddresses(),
 ): Promise<boolean> {
@@ -39,7 +39,12 @@ export async function checkStoreAddresses(
   const advertisedStatus = config['server.advertise-status-addr']
   const isStatusLocal = advertisedStatus ? isUnreachable(advertisedStatus) : isLoopback(config['server.status-addr'])
   if (!isUnreachable(address) && !isStatusLocal) return false
-  const remote = await findRemote([...config['pd.endpoints'], ...config['embedded-pd.join'], ...peers], machine)
+  const findPeer = async () => {
+    const isRemote = async (peer: string) => !(await isLocal(peer, machine)) && peers.isPresent(peer)
+    return peers.addresses[(await Promise.all(peers.addresses.map(isRemote))).indexOf(true)]
+  }
+  const remote =
+    (await findRemote([...config['pd.endpoints'], ...config['embedded-pd.join']], machine)) ?? (await findPeer())
   if (remote === undefined) return false
 
   if (isUnreachable(address))

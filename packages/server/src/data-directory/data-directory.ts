@@ -27,7 +27,7 @@ import {
  * <data-dir>/STRATAKV     the marker: identifies the directory and its format
  * <data-dir>/LOCK         locked while a node runs
  * <data-dir>/SOCKET       where other processes reach an embedded database
- * <data-dir>/STARTS       how often the store has joined a shared PD
+ * <data-dir>/STARTS       the start count of a store with a shared PD
  * <data-dir>/kv/          the key-value engine, or
  * <data-dir>/engine/      a custom engine part's data
  * <data-dir>/pd/          the embedded PD

@@ -19,27 +19,36 @@ const owners = {
  * Detects an old copy of a directory before it takes part in Raft. There it could vote twice, and would acknowledge entries
  * that the right directory lacks, after which neither could be used.
  *
- * Each start increments a count in the directory, and then in PD. So the right directory never has a lower count than PD,
- * whenever it crashes. A copy that was taken since the last start is not detected.
+ * Each run increments a count in the directory, and then in PD: see `RunCounter`. So the right directory never has a lower
+ * count than PD, whenever it crashes. A copy that was taken since the last increment is not detected.
  */
 export class StartCount {
   readonly #fs: FileSystem
   readonly #directory: string
   readonly #owner: keyof typeof owners
-  readonly #recordName: string
+  /** The name of the cluster record. */
+  readonly recordName: string
 
   /** @param id the ID of the store or PD member */
   constructor(fs: FileSystem, directory: string, owner: keyof typeof owners, id: number | bigint) {
     this.#fs = fs
     this.#directory = directory
     this.#owner = owner
-    this.#recordName = `/stratakv/starts/${owner}-${id}`
+    this.recordName = `/stratakv/starts/${owner}-${id}`
   }
 
   /** Changes nothing. @throws SERVER_DATA_DIRECTORY_OUTDATED, or an error of PD */
   async check(records: ClusterRecords): Promise<void> {
+    await this.checkAgainst([`${(await this.#readRecord(records)).count}`])
+  }
+
+  /**
+   * @param texts values that the record in PD has had; each is a lower bound
+   * @throws SERVER_DATA_DIRECTORY_OUTDATED
+   */
+  async checkAgainst(texts: readonly string[]): Promise<void> {
     const local = await this.#readFile()
-    if (local === undefined || local >= (await this.#readRecord(records)).count) return
+    if (local === undefined || texts.every((text) => local >= parseCount(this.recordName, text))) return
 
     const { subject, replacement } = owners[this.#owner]
     throw new DataDirectoryError(
@@ -50,7 +59,7 @@ export class StartCount {
     )
   }
 
-  /** Call it once the cluster has accepted this process, so that a rejected copy does not outdate its original. */
+  /** Outdates all other copies of the directory. */
   async increment(records: ClusterRecords): Promise<void> {
     let record = await this.#readRecord(records)
     const count = Math.max(record.count, (await this.#readFile()) ?? 0) + 1
@@ -62,7 +71,7 @@ export class StartCount {
       throw error
     }
 
-    while (record.count < count && !(await records.replace(this.#recordName, record.revision, `${count}`)))
+    while (record.count < count && !(await records.replace(this.recordName, record.revision, `${count}`)))
       record = await this.#readRecord(records)
   }
 
@@ -79,7 +88,7 @@ export class StartCount {
   }
 
   async #readRecord(records: ClusterRecords): Promise<{ readonly count: number; readonly revision: number }> {
-    const record = (await records.read(this.#recordName)).find(({ name }) => name === this.#recordName)
+    const record = (await records.read(this.recordName)).find(({ name }) => name === this.recordName)
     return { count: record === undefined ? 0 : parseCount(record.name, record.text), revision: record?.revision ?? 0 }
   }
 }

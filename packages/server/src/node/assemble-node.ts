@@ -31,6 +31,7 @@ import { DisposalStack } from './disposal-stack.ts'
 import { CompositionError } from './errors.ts'
 import type { EngineImplementation } from './implementations.ts'
 import { Ports } from './ports.ts'
+import { RunCounter } from './run-counter.ts'
 import { type NodeRuntime, setUpModules } from './runtime.ts'
 import { productVersion } from './version.ts'
 
@@ -122,6 +123,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
   )
   drainStack.defer(opened.transferLeaders)
   drainStack.defer(() => transferPdLeadership(pd?.member, context.logger))
+  const runCounter = drainStack.use(new RunCounter(context, [opened.counted, pd?.counted]))
 
   // A member that was removed from PD is not a failure of the node, because the store uses the remaining members.
   const memberFailed = pd?.member?.failed.then((error) => {
@@ -143,10 +145,16 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
     },
     failed: Promise.race([opened.failed, pdFailed, diskFailed, access?.failed].filter((cause) => cause !== undefined)),
     serve() {
-      served ??= withRetries(() => serve(runtime, { ports, portStack, pd, opened })).catch(async (error) => {
-        await portStack.disposeAndLog()
-        throw error
-      })
+      served ??= withRetries(() => serve(runtime, { ports, portStack, pd, opened })).then(
+        (endpoints) => {
+          runCounter.start()
+          return endpoints
+        },
+        async (error) => {
+          await portStack.disposeAndLog()
+          throw error
+        },
+      )
       return served
     },
   }

@@ -12,7 +12,7 @@ import type { NodeRuntime } from '../node/runtime.ts'
 const timeoutMs = 1000
 
 /**
- * Checks a member's directory against the running members, if they have a leader.
+ * Checks a member's directory against the running members. They need no leader, which this member's vote might elect.
  * @throws SERVER_DATA_DIRECTORY_CLUSTER, SERVER_DATA_DIRECTORY_OUTDATED
  */
 export async function checkMemberDirectory(
@@ -25,7 +25,8 @@ export async function checkMemberDirectory(
   }: { directory: string; clusterId: ClusterId; memberId: bigint; starts: StartCount },
 ): Promise<void> {
   const join = runtime.context.config.current['embedded-pd.join']
-  const responses = await Promise.all(join.map((address) => describeMember(runtime.rpc, address, timeoutMs)))
+  const request = { startCountName: starts.recordName }
+  const responses = await Promise.all(join.map((address) => describeMember(runtime.rpc, address, timeoutMs, request)))
   const members = responses.filter((response) => response !== undefined)
   const own = members.filter(({ cluster }) => cluster === `${clusterId}`)
   const foreign = members.filter(({ cluster }) => cluster !== undefined && cluster !== `${clusterId}`)
@@ -39,12 +40,7 @@ export async function checkMemberDirectory(
 
   // The members reject a copy of a running one themselves, and their error names the original.
   if (own.some(({ self }) => BigInt(self.id) === memberId)) return
-  if (!own.some(({ leader }) => leader !== undefined)) return
-  const endpoints = own.flatMap(({ self }) => self.clientUrls)
-  await withPd(runtime, endpoints, ({ records }) => starts.check(records)).catch((error) => {
-    // The check is repeated when the member has joined.
-    if (error instanceof DataDirectoryError || !(error instanceof StrataError)) throw error
-  })
+  await starts.checkAgainst(own.flatMap(({ startCount }) => startCount ?? []))
 }
 
 /**

@@ -36,6 +36,7 @@ import { StartCount } from '../data-directory/start-count.ts'
 import { withPdLogLevelHandler } from '../http/log-level-http.ts'
 import type { DisposalStack } from '../node/disposal-stack.ts'
 import type { Ports } from '../node/ports.ts'
+import type { CountedDirectory } from '../node/run-counter.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
 import { createLeaderForwarder } from './leader-forwarding.ts'
 import { checkMemberDirectory, waitBeforeReplacing } from './member-checks.ts'
@@ -48,6 +49,8 @@ export interface NodePd {
   readonly storageFailed?: Promise<Error>
   /** Set if the embedded PD has several members. */
   readonly member?: PlacementDriverMember
+  /** Set with `member`. */
+  readonly counted?: CountedDirectory
   /** Waits until PD responds. @throws RpcStatusError CANCELLED if startup is aborted, PD_JOIN_LIST */
   connect(): Promise<PlacementDriver & { readonly records: ClusterRecords }>
   /** Runs a phase of startup after `connect`. Until startup is aborted, PD calls are retried until PD responds. */
@@ -194,16 +197,22 @@ async function openMember(
   if (config['embedded-pd.peer-addr'] !== '') await ports.listen('peer', ports.intercept(member.methods), stack)
   // The store always reaches the PD leader through the PD client, even if the leader is in this process.
   const remote = remotePd(runtime, endpoints, (signal) => waitUntilJoined(member, signal))
+  const count = startsOf(member.self.id)
+  let hasFailed = false
+  void member.failed.then(() => (hasFailed = true))
   return {
     ...remote,
     async connect() {
       const client = await remote.connect()
-      const starts = startsOf(member.self.id)
-      await remote.withStartupRetries(async () => {
-        await starts.check(client.records)
-        await starts.increment(client.records)
-      })
+      await remote.withStartupRetries(() => count.check(client.records))
       return client
+    },
+    counted: {
+      count,
+      records: connection.client.records,
+      tickMs: config['tick-interval'],
+      hasFailed: () => hasFailed,
+      hasJoined: () => member.leader !== undefined,
     },
     member,
     serve: async () => address,

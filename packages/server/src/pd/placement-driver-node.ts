@@ -8,6 +8,7 @@ import { watchAccessMode } from '../node/access-mode.ts'
 import { DisposalStack } from '../node/disposal-stack.ts'
 import { startupError } from '../node/errors.ts'
 import { Ports } from '../node/ports.ts'
+import { RunCounter } from '../node/run-counter.ts'
 import { type NodeOptions, type NodeRuntime, nodeOptionChecks, setUpModules, withRuntime } from '../node/runtime.ts'
 import { memberIdOf, type NodePd, openEmbeddedPd, transferPdLeadership } from './node-pd.ts'
 
@@ -49,6 +50,8 @@ export class PlacementDriverNode implements AsyncDisposable {
     runtime.stack.defer(() => this.#portStack.dispose())
     runtime.drainStack.defer(() => this.#served?.catch(() => {}))
     runtime.drainStack.defer(() => transferPdLeadership(pd.member, runtime.context.logger))
+    // The port of a member is open already.
+    runtime.drainStack.use(new RunCounter(runtime.context, [pd.counted])).start()
   }
 
   /**

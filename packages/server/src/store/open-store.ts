@@ -13,7 +13,7 @@ import {
 import { checkArgument, is, setImmediate, withComponent } from '@stratakv/core/internal'
 import { healthService, PdErrorLog } from '@stratakv/grpc'
 import { grpcRpc } from '@stratakv/grpc/channel'
-import { checkStoreIsStopped } from '@stratakv/grpc/transport'
+import { checkStoreIsStopped, isStoreRunning } from '@stratakv/grpc/transport'
 import { openRecordCache } from '@stratakv/mvcc'
 import { createLockTable } from '@stratakv/pessimistic-lock'
 import {
@@ -58,6 +58,7 @@ import type { DataDirectory } from '../data-directory/data-directory.ts'
 import { StartCount } from '../data-directory/start-count.ts'
 import type { DestroyRange, NodeContext, SafeTsLookup, StoreStatsSource, WatchLookup } from '../modules/module.ts'
 import { createUnexpectedErrorLogger } from '../node/ports.ts'
+import type { CountedDirectory } from '../node/run-counter.ts'
 import { createPdHttpClient, type NodeRuntime } from '../node/runtime.ts'
 import type { Engines } from '../parts/engines.ts'
 import { type FlowManager, openFlowControl } from '../parts/flow-manager.ts'
@@ -114,6 +115,8 @@ export interface OpenStore {
   readonly methods: readonly MethodBinding[]
   /** Resolves with the cause if the store fails, usually because of a disk error. */
   readonly failed: Promise<Error>
+  /** Set if the store is on disk and shares its PD with others. */
+  readonly counted: CountedDirectory | undefined
   /** Registers the store's advertised addresses with PD, then wakes up the hibernated regions on the other stores. */
   register(addresses: Pick<StoreDescription, 'address' | 'statusAddress'>): Promise<void>
   /** The first step of a graceful shutdown. */
@@ -238,6 +241,14 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
     store,
     methods,
     failed: replication.failed,
+    counted: records &&
+      joined.startCount && {
+        count: joined.startCount,
+        records,
+        tickMs: context.config.current['raftstore.raft-base-tick-interval'],
+        hasFailed: () => raftStore.failure !== undefined,
+        hasJoined: () => !raftStore.hasBacklog(),
+      },
     async register(addresses) {
       const statusAddress = joined.advertisable(addresses.statusAddress)
       await placementDriver.putStore({ ...joined.description, ...addresses, statusAddress, id: store.storeId })
@@ -258,7 +269,7 @@ type JoinedStore = Awaited<ReturnType<typeof join>>
 /** Determines the store's API version, and registers the store with PD. */
 async function join(
   { parts, context, rpc, stack, startupSignal, options }: NodeRuntime,
-  { engine, raftLog, placementDriver, records, directory }: StoreDeps,
+  { engine, raftLog, placementDriver, records, directory, embedded }: StoreDeps,
 ) {
   const config = context.config.current
   const workerOptions = pdWorkerOptions(config)
@@ -266,15 +277,22 @@ async function join(
   const current = async () => (await existingApiVersion(versionDeps)) ?? `V${options.defaultApiVersion ?? 2}`
   const apiVersion = await createPart(parts, 'apiVersion', context, () => apiVersionFromConfig(config, current))
   const isPdShared = config['pd.endpoints'].length + config['embedded-pd.join'].length > 0
-  const ident = isPdShared ? await engine.get('default', storeIdentKey) : undefined
-  const others =
-    isPdShared && (await placementDriver.isBootstrapped())
+  const isServer = isPdShared || embedded === undefined
+  const ident = isServer ? await engine.get('default', storeIdentKey) : undefined
+  const known = ident && decodeStoreIdent(storeIdentKey, ident)
+  const stores =
+    isServer && (await placementDriver.isBootstrapped())
       ? await placementDriver.stores({ includeTombstones: false })
       : []
-  // A custom network has addresses of its own. The other stores of a known one may all have moved with it.
-  const peers = ident === undefined ? others.map(({ address }) => address) : []
-  const hidesStatus =
-    isPdShared && parts.rpc === undefined && (await checkStoreAddresses(config, peers, context.logger))
+  const others = stores.filter(({ id }) => id !== known?.storeId)
+  // The other stores of a known one may all have moved with it, so they count only while they run at their addresses.
+  const isPresent = async (address: string) => {
+    const storeId = others.find((store) => store.address === address)!.id
+    return known === undefined || isStoreRunning(rpc, { clusterId: known.clusterId, storeId, address })
+  }
+  const peers = { addresses: others.map(({ address }) => address), isPresent }
+  // A custom network has addresses of its own.
+  const hidesStatus = isServer && parts.rpc === undefined && (await checkStoreAddresses(config, peers, context.logger))
   const advertisable = (statusAddress: string) => (hidesStatus ? '' : statusAddress)
   const description: StoreDescription = {
     address: config['server.advertise-addr'] || config['server.addr'],
@@ -288,11 +306,10 @@ async function join(
     deployPath: '',
   }
   const startsOf = (id: number) => directory && new StartCount(context.fileSystem, directory.path, 'store', id)
-  if (ident !== undefined) {
-    const known = decodeStoreIdent(storeIdentKey, ident)
+  if (known !== undefined && isPdShared) {
     await checkStoreIsStopped({ rpc, placementDriver }, { ...known, ...description })
     // The only store of a cluster contradicts no replica, so it may be restored from a copy. PD refuses a removed one.
-    const isOneOfSeveral = others.length > 1 && others.some(({ id }) => id === known.storeId)
+    const isOneOfSeveral = stores.length > 1 && stores.some(({ id }) => id === known.storeId)
     if (records && isOneOfSeveral) await startsOf(known.storeId)?.check(records)
   }
   await checkClusterAllowsSwitch(versionDeps, apiVersion.name)
@@ -305,7 +322,6 @@ async function join(
     })
   stack.defer(() => rangeDeletionLog?.close())
   const { clusterId, storeId } = await (isPdShared ? waitForAddress(register, context, startupSignal) : register())
-  if (records && isPdShared) await startsOf(storeId)?.increment(records)
   if (records) await publishClusterApiVersion(records, apiVersion.name)
   const generationDeps = { engine, placementDriver, logger: context.logger, key: storeGenerationKey, storeId }
   const generation = records && (await StoreGeneration.open({ ...generationDeps, records }))
@@ -318,6 +334,7 @@ async function join(
     identity: { clusterId, storeId },
     description,
     advertisable,
+    startCount: isPdShared ? startsOf(storeId) : undefined,
     apiVersion,
     workerOptions,
     rangeDeletionLog,

@@ -1,6 +1,7 @@
 // @module-tag long
-import { cp } from 'node:fs/promises'
+import { cp, readdir, readFile } from 'node:fs/promises'
 import { silentLogger } from '@stratakv/core'
+import { describeMember } from '@stratakv/pd-server'
 import { StorageNode, type StorageNodeOptions } from '@stratakv/server'
 import { expect, it, onTestFinished } from 'vitest'
 import { fastReplication, freeAddress, temporaryDirectory } from '../support/composition.ts'
@@ -34,6 +35,9 @@ it('a node is a full member again after starts with an empty, an old and a forei
   await nodes[2]!.close()
   await cp(at(2), at('old'), { recursive: true })
   await start(2)
+  const startCount = async () => Number(await readFile(`${at(2)}/STARTS`, 'utf8').catch(() => 0))
+  const copied = await startCount()
+  await expect.poll(startCount).toBeGreaterThan(copied)
   await nodes[2]!.close()
 
   const stop = new AbortController()
@@ -52,6 +56,19 @@ it('a node is a full member again after starts with an empty, an old and a forei
 
   await (await StorageNode.open({ dataDir: at('foreign') })).close()
   await expect(start(2, 'foreign')).rejects.toMatchObject({ code: 'SERVER_DATA_DIRECTORY_CLUSTER' })
+
+  // The old copy's vote could elect a leader.
+  await nodes[1]!.close()
+  const leaderOf = async () => (await describeMember(nodes[0]!.store.rpc, join[0]!, 10_000))?.leader
+  await expect.poll(leaderOf, { timeout: 30_000 }).toBeUndefined()
+  const log = () =>
+    readdir(`${at('old')}/pd/raft`).then((names) =>
+      Promise.all(names.map((name) => readFile(`${at('old')}/pd/raft/${name}`))),
+    )
+  const logBefore = await log()
+  await expect(start(2, 'old')).rejects.toMatchObject(outdated('this PD member'))
+  expect(await log()).toEqual(logBefore)
+  await start(1)
 
   // Without the second node, both quorums need the third.
   await start(2)
