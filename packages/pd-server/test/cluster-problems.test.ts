@@ -34,6 +34,21 @@ it.each([
   },
 )
 
+it('a region whose leader cannot reach a new PD has not lost its quorum', async () => {
+  const sample = await sampleDriver()
+  onTestFinished(() => sample.pd.close())
+  await sample.pd.bootstrap(storeMeta(1), region(2, wholeRange))
+  for (const id of [2, 3]) await sample.pd.putStore(storeMeta(id))
+  await sample.pd.regionHeartbeat(report(region(2, wholeRange, { stores: [1, 2, 3], confVer: 3 })))
+  await sample.reopen()
+
+  for (let round = 0; round < 15; round++) {
+    await sample.clock.advance(10_000)
+    for (const id of [2, 3]) await sample.pd.storeHeartbeat({ ...stats(id), probes: { 1: true } })
+  }
+  expect(findClusterProblems(sample.pd).map(({ type }) => type)).toEqual(['store-down'])
+})
+
 /** A PD with one region on the first three stores. Time passes in heartbeats, whose content the tests change. */
 async function cluster(storeCount = 3) {
   const sample = await sampleDriver()
