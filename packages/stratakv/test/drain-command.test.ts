@@ -1,7 +1,7 @@
 // @module-tag slow
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { PdHttpClient, type PdRegion } from '@stratakv/client/pd-http'
+import { PdHttpClient, PdHttpStatusError, type PdRegion } from '@stratakv/client/pd-http'
 import { inProcessRpc, type RegionHeartbeat } from '@stratakv/core'
 import { memberHttp } from '@stratakv/pd-server/service'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
@@ -83,6 +83,15 @@ describe('a drain', () => {
       'only one other store is running',
     )
     expect((await drainer.findStore('1')).store.labels ?? []).toEqual([])
+  })
+
+  it('waits for PD to elect a leader before it looks up the store', async () => {
+    const pd = inProcessPd(sample.pd)
+    const electedAt = sample.clock.now() + 5000
+    const get = <T>(path: string) =>
+      sample.clock.now() < electedAt ? Promise.reject(new PdHttpStatusError(path, 503, 'no leader')) : pd.get<T>(path)
+    const patient = new StoreDrainer({ pd: { get, change: pd.change }, clock: sample.clock, onProgress() {} })
+    expect((await sample.clock.settle(patient.findStore('1'), 10_000)).store.id).toBe(1)
   })
 
   async function beat(...ids: number[]): Promise<void> {

@@ -1,5 +1,5 @@
 import { getStoreDrain, type PdRequests, StoreDrainClient } from '@stratakv/client/internal/pd-http'
-import type { PdRegion, PdRegions, PdStore, PdStores } from '@stratakv/client/pd-http'
+import { PdHttpStatusError, type PdRegion, type PdRegions, type PdStore, type PdStores } from '@stratakv/client/pd-http'
 import { type Clock, sleep } from '@stratakv/core'
 import { CommandError } from '../command-error.ts'
 import { ClusterSnapshot } from './cluster-snapshot.ts'
@@ -18,6 +18,8 @@ export interface StoreDrainerDeps {
 }
 
 const pollIntervalMs = 250
+/** Several of PD's election timeouts. */
+const maxElectionMs = 20_000
 /**
  * Minimum number of other running stores. With fewer, a region with three replicas loses quorum when the drained store
  * stops.
@@ -57,7 +59,7 @@ export class StoreDrainer {
    * @throws STRATAKV_UNKNOWN_STORE, and any `PdHttpClient` error
    */
   async findStore(idOrAddress: string): Promise<PdStore> {
-    const stores = await this.#listStores()
+    const stores = await this.#listStoresAfterElection()
     const found = stores.find(({ store }) => String(store.id) === idOrAddress || store.address === idOrAddress)
     if (found === undefined) throw unknownStoreError(idOrAddress, stores)
     return found
@@ -207,6 +209,20 @@ export class StoreDrainer {
       const member = cluster.membersOf(node).find((each) => !each.is_voter || !cluster.isMemberHealthy(each))
       return member && `its PD member ${member.name} has not caught up`
     })
+  }
+
+  /** The restart of a node can cause an election in PD, just before `--until-back` runs. */
+  async #listStoresAfterElection(): Promise<readonly PdStore[]> {
+    const { clock } = this.#deps
+    const deadline = clock.now() + maxElectionMs
+    for (;;) {
+      try {
+        return await this.#listStores()
+      } catch (error) {
+        if (!(error instanceof PdHttpStatusError && error.status === 503) || clock.now() >= deadline) throw error
+      }
+      await sleep(clock, pollIntervalMs)
+    }
   }
 
   async #listStores(): Promise<readonly PdStore[]> {
