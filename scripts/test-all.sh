@@ -9,7 +9,8 @@ check_unused() { node tools/run.mjs knip --config tools/knip.jsonc --no-progress
 check_tests() { npx vitest run --tags-filter '!native'; }
 check_raft-scenarios() { node conformance/dist/raft-scenarios/main.js; }
 check_sim() {
-  node sim/dist/main.js --kept && node sim/dist/main.js --seed 1 --seeds 30 && node sim/dist/main.js --kv --seed 1 --seeds 20
+  node sim/dist/main.js --kept && node sim/dist/main.js --seed 1 --seeds 30 && node sim/dist/main.js --kv --seed 1 --seeds 20 &&
+    node sim/dist/main.js --lasting --seed 1 --seeds 5 --minutes 6
 }
 check_fuzz() { npm run --silent fuzz -- --runs 2000 --seed 1; }
 check_chaos() { ! command -v go >/dev/null || npm run --silent chaos -- --seconds 60 --access-control 1 "$@"; }

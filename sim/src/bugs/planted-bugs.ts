@@ -409,7 +409,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raftstore/src/replica/peer-storage.ts',
     find: 'return this.bytesBetween(this.#truncated, this.#lastIndex)',
     replacement: 'return this.#cacheBytes',
-    seedOptions: { lasting: true },
+    seedOptions: { lasting: true, fault: 'store down', minutes: 8, roundCount: 1 },
   },
   {
     name: 'leader-goes-to-backlog',
@@ -430,7 +430,7 @@ export const plantedBugs: readonly PlantedBug[] = [
         replacement: 'return false',
       },
     ],
-    seedOptions: { lasting: true, fault: 'restart with a backlog' },
+    seedOptions: { lasting: true, fault: 'restart with a backlog', roundCount: 1 },
   },
   {
     name: 'full-follower-takes-entries',
@@ -445,7 +445,7 @@ export const plantedBugs: readonly PlantedBug[] = [
         replacement: '',
       },
     ],
-    seedOptions: { lasting: true },
+    seedOptions: { lasting: true, fault: 'disk nearly full', minutes: 8, roundCount: 1 },
   },
   {
     name: 'drain-ignores-pd-quorum',
@@ -453,6 +453,6 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'stratakv/src/drain/store-drainer.ts',
     find: 'remaining.length * 2 <= voters.length',
     replacement: 'false',
-    seedOptions: { lasting: true },
+    seedOptions: { lasting: true, fault: 'PD member down', minutes: 8, roundCount: 1 },
   },
 ]

@@ -37,7 +37,11 @@ async function usagesOf({ host, running, disk }: StoreMachine): Promise<Usage[]>
   const snapshotFiles = await disk.files.list('/data/snap')
   return [
     ...replicas.map(
-      ({ regionId, log }): Usage => [`the log of region ${regionId} on ${host}`, log.sizeBytes, maxLogBytes],
+      ({ regionId, log }): Usage => [
+        `the log of region ${regionId} on ${host}`,
+        log.bytesBetween(0, log.lastIndex()),
+        maxLogBytes,
+      ],
     ),
     [`the size of the Raft log files on ${host}`, await sizeOf(disk.files, '/data/raft-engine'), maxLogFileBytes],
     [`the entry cache of ${host}`, cachedBytes, logPurgeThresholdBytes],
