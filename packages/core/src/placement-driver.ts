@@ -104,6 +104,10 @@ export interface StoreStats {
   readonly pdMemberId?: number
   /** Whether this store has recently reached each of the others, by ID, at its advertised address. */
   readonly probes?: Readonly<Record<number, boolean>>
+  /** The stores that respond to this store's probes, but mostly as late as after a lost packet. Default: none. */
+  readonly slowProbes?: readonly StoreId[]
+  /** The minimum election timeout of the store's replicas. */
+  readonly electionTimeoutMs?: number
   /** Numbers of Raft snapshots currently being sent, received and applied. Default: 0. */
   readonly sendingSnapshotCount?: number
   readonly receivingSnapshotCount?: number

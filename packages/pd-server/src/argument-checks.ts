@@ -46,6 +46,8 @@ export const isStoreStats = is.having<StoreStats>({
   release: is.optional(is.string),
   pdMemberId: optionalNumber,
   probes: is.optional(is.record),
+  slowProbes: is.optional(is.arrayOf(isId)),
+  electionTimeoutMs: optionalNumber,
   commitLatencyMs: optionalNumber,
   loopDelayMs: optionalNumber,
   sendingSnapshotCount: optionalNumber,

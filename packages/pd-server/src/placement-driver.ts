@@ -27,7 +27,7 @@ import {
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
-import { checkArgument, is, scatterRetryLimit } from '@stratakv/core/internal'
+import { checkArgument, is, parseStoreDrain, scatterRetryLimit } from '@stratakv/core/internal'
 import type {
   PdConfig,
   RegionBuckets,
@@ -555,6 +555,17 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     // Check all offline stores on any store's heartbeat, because a dead store sends no heartbeats itself.
     if (this.#cluster.emptyOfflineStores().length + this.#cluster.unrecordedTombstones().length > 0)
       await this.#runSerialized(() => this.#cluster.tombstoneEmptyStores())
+    // A store ends its own drain, which a tombstone cannot do. After a failure, the next heartbeat tries again.
+    for (const id of this.#drainedTombstones())
+      await this.coordinator.schedulers.removeStore('evict-leader-scheduler', id).catch(() => {})
+  }
+
+  #drainedTombstones(): StoreId[] {
+    return this.storeRecords({ includeTombstones: true })
+      .map(({ meta }) => meta)
+      .filter(({ id, state }) => state === 'tombstone' && this.coordinator.schedulers.isLeaderTransferPaused(id))
+      .filter(({ labels }) => parseStoreDrain(labels) !== undefined)
+      .map(({ id }) => id)
   }
 
   /**

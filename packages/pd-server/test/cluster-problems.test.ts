@@ -145,6 +145,64 @@ it('reports a replica that stays pending, but not while its store has just retur
   expect(it.types()).toEqual([])
 })
 
+describe('settings and links', () => {
+  it('names the store whose election timeout differs', async () => {
+    const it = await cluster()
+    it.stats = { 1: { electionTimeoutMs: 10_000 }, 2: { electionTimeoutMs: 10_000 } }
+    await it.pass(10)
+    expect(it.types(), 'store 3 runs an older version').toEqual([])
+
+    it.stats[3] = { electionTimeoutMs: 60_000 }
+    await it.pass(10)
+    expect(it.problem('mixed-election-timeouts').storeIds).toEqual([3])
+  })
+
+  it('names the store that the slow links have in common', async () => {
+    const it = await cluster()
+    it.stats = { 1: { slowProbes: [2] }, 2: { slowProbes: [1, 3] } }
+    await it.pass(30)
+    expect(it.types()).toEqual(['store-unreachable'])
+    expect(it.problem('store-unreachable').storeIds).toEqual([2, 1, 3])
+  })
+
+  it.each([1, 2])('does not blame the network after a delay of the event loop of store %s', async (id) => {
+    const it = await cluster()
+    await it.pass(30)
+    it.stats[id] = { loopDelayMs: 80 }
+    await it.pass(10)
+    it.stats = { 1: { slowProbes: [2] } }
+    await it.pass(30)
+    expect(it.types()).toEqual([])
+  })
+
+  it('accepts a single replica on two machines', async () => {
+    const { request, types } = await cluster(2)
+    await request('POST', '/config', { 'max-replicas': 1 })
+    expect(types()).toEqual([])
+  })
+
+  it('names a rule that leaves a key range with one voter', async () => {
+    const { request, problem } = await cluster()
+    const rule = { group_id: 'pd', id: 'few', index: 1, override: true, role: 'voter', count: 1 }
+    await request('POST', '/config/rule', { ...rule, start_key: '6100000000000000f8', end_key: '6200000000000000f8' })
+    expect(problem('replica-count-low').message).toContain('1 voter from the placement rules (pd/few)')
+  })
+})
+
+it('ends the drain of a store that has been removed', async () => {
+  const it = await cluster(4)
+  await it.request('POST', '/store/4/label', { 'stratakv-drain': '0-1800-1' })
+  await it.request('POST', '/schedulers', { name: 'evict-leader-scheduler', store_id: 4 })
+  const names = () => it.sample.pd.coordinator.schedulers.list().map(({ name }) => name)
+  it.silent = [4]
+  await it.pass(30)
+  expect(names()).toContain('evict-leader-scheduler')
+
+  await it.request('DELETE', '/store/4?force=true')
+  await it.pass(10)
+  expect(names()).not.toContain('evict-leader-scheduler')
+})
+
 it('reports a store as soon as its heartbeat stream ends', async () => {
   const { sample, problem } = await cluster()
   const stream = sample.pd.openRegionHeartbeats(2, () => {})
@@ -192,6 +250,7 @@ describe('the advice for a store that is down', () => {
 })
 
 it.each<[string, string, object]>([
+  ['replica-count-low', '/config', { 'max-replicas': 1 }],
   ['scheduling-paused', '/config', { 'replica-schedule-limit': 0 }],
   ['scheduling-paused', '/config', { 'leader-schedule-limit': 0 }],
   ['scheduling-paused', '/config', { 'enable-make-up-replica': 'false' }],
@@ -346,6 +405,18 @@ describe('a PD member', () => {
     follower.syncMs = 0
     await group.clock.advance(10_000)
     expect(problems()).toEqual([])
+  })
+
+  it('is reported with its store if its removal leaves two', async () => {
+    const { group, leader, follower, problems } = await startGroup(3)
+    const pdMemberId = follower.member!.self.id
+    await group.clock.settle(leader.member!.removeMember(pdMemberId), 5000)
+    expect(problems()).toMatchObject([{ type: 'pd-two-members', storeIds: [] }])
+
+    const pd = leader.member!.current!
+    await group.clock.settle(pd.bootstrap(storeMeta(1), region(2, wholeRange)), 5000)
+    await pd.storeHeartbeat({ ...stats(1), pdMemberId })
+    expect(problems()).toMatchObject([{ type: 'pd-two-members', storeIds: [1] }])
   })
 
   it('is not reported because the leader has changed', async () => {

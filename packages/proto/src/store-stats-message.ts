@@ -12,6 +12,7 @@ const latencyKeys = [
   ['heartbeatIntervalMs', 'stratakv-heartbeat-interval-us'],
   ['resolvedTsStalledMs', 'stratakv-resolved-ts-stalled-us'],
   ['gcBlockedMs', 'stratakv-gc-blocked-us'],
+  ['electionTimeoutMs', 'stratakv-election-timeout-us'],
   ['unixMs', 'stratakv-unix-us'],
 ] as const
 /** The other extensions use the same list. A flag is present only if it is true. */
@@ -27,6 +28,8 @@ const integerKeys = [
 const releasePrefix = 'stratakv-release-'
 /** A store's ID follows it. The value is 1 if the probe has succeeded. */
 const probePrefix = 'stratakv-probe-'
+/** A store's ID follows it. */
+const slowProbePrefix = 'stratakv-slow-probe-'
 
 type Extension = StoreStatsMessage['opLatencies'][number]
 
@@ -41,6 +44,7 @@ function encodeExtensions(stats: StoreStats): Extension[] {
     ),
     ...(release === undefined ? [] : [{ key: `${releasePrefix}${release}`, value: 1 }]),
     ...Object.entries(probes).map(([id, isReached]) => ({ key: `${probePrefix}${id}`, value: Number(isReached) })),
+    ...(stats.slowProbes ?? []).map((id) => ({ key: `${slowProbePrefix}${id}`, value: 1 })),
   ]
 }
 
@@ -49,12 +53,14 @@ function decodeExtensions(extensions: readonly Extension[]): Partial<StoreStats>
   const prefixed = (prefix: string) =>
     extensions.filter(({ key }) => key.startsWith(prefix)).map(({ key, value }) => [key.slice(prefix.length), value])
   const probes = prefixed(probePrefix).map(([id, value]) => [id, value === 1])
+  const slowProbes = prefixed(slowProbePrefix).map(([id]) => Number(id))
   return Object.fromEntries([
     ...latencyKeys.flatMap(([field, key]) => named(key).map(({ value }) => [field, value / 1000])),
     ...flagKeys.flatMap(([field, key]) => named(key).map(() => [field, true])),
     ...integerKeys.flatMap(([field, key]) => named(key).map(({ value }) => [field, value])),
     ...prefixed(releasePrefix).map(([release]) => ['release', release]),
     ...(probes.length === 0 ? [] : [['probes', Object.fromEntries(probes)]]),
+    ...(slowProbes.length === 0 ? [] : [['slowProbes', slowProbes]]),
   ])
 }
 

@@ -27,6 +27,8 @@ const stats: StoreStats = {
   release: '1.2.0-rc.1',
   pdMemberId: Number.MAX_SAFE_INTEGER,
   probes: { 1: true, 5: false },
+  slowProbes: [1],
+  electionTimeoutMs: 10_000,
   sendingSnapshotCount: 1,
   receivingSnapshotCount: 2,
   applyingSnapshotCount: 3,

@@ -15,6 +15,7 @@ import type { DirectoryInfo } from './directory-inspection.ts'
 import type { Finding, FindingCode } from './finding.ts'
 import { type ProbedMember, probeMembers } from './member-probe.ts'
 import { findSilentStores, findUnavailableRanges, type SilentStore } from './region-probe.ts'
+import { findSilentStatusPorts } from './status-probe.ts'
 
 /** Longer than the longest default election timeout, so that an election in progress is not reported. */
 const probePatienceMs = 25_000
@@ -102,19 +103,22 @@ async function probeCluster(
   const deps = { clock, rpc, placementDriver }
   const hasLostQuorum = ({ problems }: ClusterProblems) => problems.some(({ type }) => type === 'quorum-lost')
   try {
-    const [stores, ranges] = await Promise.all([
+    const [stores, statusPorts, ranges] = await Promise.all([
       findSilentStores(deps),
+      findSilentStatusPorts(placementDriver),
       hasLostQuorum(first) ? [] : findUnavailableRanges(deps, probePatienceMs),
     ])
 
     // PD may have noticed more while the probes were waiting.
     const report = (await fetchAfterElection(pd)) ?? first
     const down = report.problems.filter(({ type }) => type === 'store-down' || type === 'pd-member-down')
+    const isDown = (id: number) => down.some((each) => each.store_ids.includes(id))
     return [
       ...members.filter(({ name }) => !down.some((each) => each.member_names?.includes(name))).map(silentMember),
-      ...stores.filter(({ id }) => !down.some((each) => each.store_ids.includes(id))).map(silentStore),
+      ...stores.filter(({ id }) => !isDown(id)).map(silentStore),
       ...(ranges.length === 0 || hasLostQuorum(report) ? [] : [unavailableRegions(ranges)]),
       ...report.problems.map(toFinding),
+      ...statusPorts.filter(({ id }) => !isDown(id) && stores.every((each) => each.id !== id)).map(silentStatusPort),
     ]
   } finally {
     placementDriver.close()
@@ -147,6 +151,16 @@ function silentMember({ name, address, error }: ProbedMember): Finding {
 
 function silentStore({ id, address, reason }: SilentStore): Finding {
   return probeFinding('STORE_UNREACHABLE', `This machine gets no response from store ${id} (${address}): ${reason}`)
+}
+
+function silentStatusPort({ id, address, reason }: SilentStore): Finding {
+  return {
+    severity: 'warning',
+    code: 'STATUS_PORT_UNREACHABLE',
+    location: 'cluster',
+    detail: `This machine cannot connect to the status port of store ${id} (${address}), which serves its metrics, /ready and the dashboard: ${reason}`,
+    advice: `Check the firewalls and its server.advertise-status-addr. See ${unreachableRunbook}`,
+  }
 }
 
 function unavailableRegions(ranges: readonly string[]): Finding {

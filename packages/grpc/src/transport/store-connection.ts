@@ -225,12 +225,21 @@ const handshakeTimeoutMs = 5000
  * Exchanges handshakes with the store at `address` and validates its response.
  * @throws RpcStatusError (FAILED_PRECONDITION if a different store responds), GRPC_NOT_STRATAKV
  */
-export async function performHandshake(rpc: Rpc, address: string, local: Handshake): Promise<void> {
+export async function performHandshake(
+  rpc: Rpc,
+  address: string,
+  local: Handshake,
+  metadata: Readonly<Record<string, string>> = {},
+): Promise<void> {
   let response: Handshake
   try {
     // Skip the gRPC channel's reconnect backoff. `StoreConnection` has its own backoff, which ends early when the
     // other store sends a message.
-    response = await rpc.unary(address, handshakeMethod, local, { timeoutMs: handshakeTimeoutMs, skipBackoff: true })
+    response = await rpc.unary(address, handshakeMethod, local, {
+      timeoutMs: handshakeTimeoutMs,
+      skipBackoff: true,
+      metadata,
+    })
   } catch (error) {
     if (!(error instanceof RpcStatusError) || error.status !== rpcStatus.unimplemented) throw error
     throw new GrpcSetupError(

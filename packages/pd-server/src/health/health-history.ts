@@ -4,12 +4,15 @@ import { isStoreReachable, type StoreRecord } from '../stores.ts'
 
 /** Clients notice an event loop that is blocked for this long at a time. */
 const maxLoopDelayMs = 100
+/** An event loop with less delay than this does not explain a slow probe. */
+const maxResponsiveDelayMs = 50
 /** Includes the time that a heartbeat is under way. */
 const maxClockSkewMs = 1000
 
-/** Conditions that are normal for a moment, and faults only if one heartbeat after another reports them. */
+/** Conditions that are normal for a moment, and significant only if one heartbeat after another reports them. */
 const symptoms = {
   busy: ({ isBusy, loopDelayMs = 0 }: StoreStats) => isBusy || loopDelayMs > maxLoopDelayMs,
+  responsive: ({ isBusy, loopDelayMs = 0 }: StoreStats) => !isBusy && loopDelayMs <= maxResponsiveDelayMs,
   throttled: ({ isThrottled = false }: StoreStats) => isThrottled,
   skewed: (stats: StoreStats, unixMs: number) => Math.abs((stats.unixMs ?? unixMs) - unixMs) > maxClockSkewMs,
 }

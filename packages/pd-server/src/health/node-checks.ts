@@ -1,5 +1,6 @@
-import type { StoreStats } from '@stratakv/core'
+import type { StoreId, StoreStats } from '@stratakv/core'
 import { formsQuorum } from '@stratakv/core/internal'
+import { formatGoDuration } from '@stratakv/pd-scheduler/internal'
 import type { StoreRecord } from '../stores.ts'
 import { maxQuietOffsetMs } from '../tso-clock.ts'
 import { type ClusterSurvey, formatSeconds, hasProbedSince, idsOf, lastingMs, pluralize } from './cluster-survey.ts'
@@ -76,9 +77,12 @@ export function checkNodes(survey: ClusterSurvey): Diagnosis[] {
     ...noStore(survey),
     ...survey.down.map((store) => downStore(survey, store)),
     ...unreachableStores(survey),
+    ...lossyLinks(survey),
     ...reported,
     ...faultyMembers(survey),
+    ...twoMembers(survey),
     ...mixedVersions(survey),
+    ...mixedElectionTimeouts(survey),
     ...clockOffset(survey),
   ]
 }
@@ -126,9 +130,32 @@ function unreachableStores(survey: ClusterSurvey): Diagnosis[] {
     )
     if (sources.length === 0) return []
     const message = `PD gets heartbeats from ${survey.describe([id])}, but it cannot be reached from ${survey.describe(sources)}.`
-    const advice = 'Check the network and firewalls between them, their certificates, and its server.advertise-addr.'
+    const advice =
+      'Check the network and firewalls between them, the MTU, their certificates, and its server.advertise-addr.'
     return [{ type: 'store-unreachable', storeIds: [id, ...sources], message, advice }]
   })
+}
+
+/** Loss in one direction slows the probes of both ends, so the store with the most slow links is named first. */
+function lossyLinks(survey: ClusterSurvey): Diagnosis[] {
+  const stores = survey.up.filter(({ meta }) => survey.pd.health.durationMs(meta.id, 'responsive') >= lastingMs)
+  const ids = idsOf(stores)
+  let links = stores.flatMap(({ meta, stats }) =>
+    (stats?.slowProbes ?? []).filter((id) => ids.includes(id)).map((id) => [id, meta.id]),
+  )
+  const peersOf = (id: StoreId) =>
+    ids.filter((peer) => peer !== id && links.some((link) => link.includes(id) && link.includes(peer)))
+
+  const found: Diagnosis[] = []
+  while (links.length > 0) {
+    const id = [...new Set(links.flat())].sort((left, right) => peersOf(right).length - peersOf(left).length)[0]!
+    const peers = peersOf(id)
+    const message = `The network between ${survey.describe([id])} and its peers seems to lose packets: most probes to or from ${survey.describe(peers)} are delayed by 200 ms or more.`
+    const advice = 'Check the network between them for packet loss and congestion.'
+    found.push({ type: 'store-unreachable', storeIds: [id, ...peers], message, advice })
+    links = links.filter((link) => !link.includes(id))
+  }
+  return found
 }
 
 function faultyMembers({ pd }: ClusterSurvey): Diagnosis[] {
@@ -150,6 +177,40 @@ function faultyMembers({ pd }: ClusterSurvey): Diagnosis[] {
     const message = `PD member ${name} (${address}) responds, but its log is behind. ${margin}`
     return [{ type: 'pd-member-lagging', memberNames, message, advice: 'Check its disk, its network and its log.' }]
   })
+}
+
+/** One member is a valid setup. A learner is about to become the third voter. */
+function twoMembers(survey: ClusterSurvey): Diagnosis[] {
+  const members = survey.pd.memberHealth()
+  if (members.length !== 2 || members.some(({ isVoter }) => !isVoter)) return []
+  const problem = { type: 'pd-two-members' } as const
+  const message = `PD has only the members ${members.map(({ name }) => name).join(' and ')}, and stops if either fails.`
+  const storeIds = survey.reporting(
+    ({ pdMemberId }) => pdMemberId !== undefined && members.every(({ id }) => id !== pdMemberId),
+  )
+  if (storeIds.length === 0) {
+    const advice =
+      'Start a third member with --join. A member that was removed needs an empty pd/ directory to join again.'
+    return [{ ...problem, message, advice }]
+  }
+  const removed = `The member that ran with ${survey.describe(storeIds)} was removed.`
+  const advice =
+    'Restart that node with an empty pd/ directory, keeping the rest of its data, or start a third member with --join.'
+  return [{ ...problem, storeIds, message: `${message} ${removed}`, advice }]
+}
+
+function mixedElectionTimeouts(survey: ClusterSurvey): Diagnosis[] {
+  const timeoutsMs = new Set(survey.up.flatMap(({ stats }) => stats?.electionTimeoutMs ?? []))
+  if (timeoutsMs.size < 2) return []
+  const groups = [...timeoutsMs].map((ms) => ({ ms, ids: survey.reporting((stats) => stats.electionTimeoutMs === ms) }))
+  const knownCount = groups.flatMap(({ ids }) => ids).length
+  const storeIds = groups.flatMap(({ ids }) => (ids.length > knownCount / 2 ? [] : ids))
+
+  const listed = groups.map(({ ms, ids }) => `${formatGoDuration(ms)} on ${survey.describe(ids)}`).join('; ')
+  const message = `Stores have different election timeouts, which can allow stale reads: ${listed}.`
+  const advice =
+    'Give all stores the same raftstore.raft-base-tick-interval and raftstore.raft-election-timeout-ticks, and restart those that change.'
+  return [{ type: 'mixed-election-timeouts', storeIds, message, advice }]
 }
 
 function mixedVersions({ up }: ClusterSurvey): Diagnosis[] {

@@ -8,12 +8,14 @@ import type { Diagnosis } from './problem.ts'
 
 /** Two of TiKV's default region heartbeat intervals. */
 const firstReportTimeoutMs = 120_000
+/** The fewest voters that tolerate a failure. */
+const minSafeVoterCount = 3
 const byHost = { locationLabels: ['host'], isolationLevel: 'host' }
 
 /** Finds regions without a quorum or with too few healthy replicas, and the stores that hold their replicas back. */
 export function checkRegions(survey: ClusterSurvey): Diagnosis[] {
   const { pd, nowMs } = survey
-  const ofStores = [...laggingStores(survey), ...blockedRemovals(survey)]
+  const ofStores = [...laggingStores(survey), ...blockedRemovals(survey), ...lowReplicaCount(survey)]
   if (hasOnlyHealthyReplicas(survey)) return ofStores
 
   // A region without a quorum sends no heartbeats, so its last one still lists all its peers as healthy. If it has sent
@@ -152,6 +154,30 @@ function underReplicated(survey: ClusterSurvey, regions: readonly Region[]): Dia
       ? `Stop no other store, and follow the advice for ${survey.describe(storeIds)}.`
       : 'Stop no store while PD adds the replicas.'
   return [{ ...problem, advice, action: { kind: 'wait' } }]
+}
+
+function lowReplicaCount({ pd, stores }: ClusterSurvey): Diagnosis[] {
+  const staying = stores.map(({ meta }) => meta).filter(({ state }) => state === 'up')
+  const machineCount = countLocations(staying, byHost)
+  if (machineCount < minSafeVoterCount) return []
+
+  const { index } = pd.rules
+  const startKeys = [emptyBytes, ...index.boundaries({ startKey: emptyBytes, endKey: emptyBytes })]
+  const range = startKeys
+    .map((startKey, at) => ({ startKey, endKey: startKeys[at + 1] ?? emptyBytes }))
+    .find((each) => index.peerCount(each, 'voter') < minSafeVoterCount)
+  if (range === undefined) return []
+
+  const rules = (index.forRegion(range) ?? []).filter(({ role }) => role !== 'learner')
+  const names = rules.map(({ groupId, id }) => `${groupId}/${id}`).join(', ')
+  const isMaxReplicas = names === 'pd/default' && rules[0]!.role === 'voter'
+  const cause = isMaxReplicas ? 'max-replicas' : `the placement rules (${names})`
+  const message = `Although there are ${machineCount} machines, regions get only ${pluralize(index.peerCount(range, 'voter'), 'voter')} from ${cause}, and do not tolerate the loss of one.`
+  const problem = { type: 'replica-count-low', message } as const
+  if (!isMaxReplicas) return [{ ...problem, advice: `Make the rules ask for ${minSafeVoterCount} voters.` }]
+  const body = { 'max-replicas': minSafeVoterCount }
+  const action = { kind: 'pd-request', method: 'POST', path: '/config', body } as const
+  return [{ ...problem, advice: `Set max-replicas to ${minSafeVoterCount}.`, action }]
 }
 
 function blockedRemovals(survey: ClusterSurvey): Diagnosis[] {

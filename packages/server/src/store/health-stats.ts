@@ -4,6 +4,9 @@ import type { NodeRuntime } from '../node/runtime.ts'
 import { productVersion } from '../node/version.ts'
 import type { InternalStore } from './internal-store.ts'
 
+/** With 30% packet loss, five of six probes then lose a packet. */
+const requestsPerProbe = 5
+
 /** The fields of a store's heartbeat that PD's health checks need, and that only the node as a whole knows. */
 export class HealthStats {
   readonly #runtime: NodeRuntime
@@ -21,16 +24,18 @@ export class HealthStats {
     const { parts, context } = this.#runtime
     if (this.#isClosed || parts.transport !== undefined) return
     const intervalMs = context.config.current['raftstore.pd-store-heartbeat-tick-interval'] / 2
-    this.#prober ??= new StoreProber(store, store, intervalMs)
+    this.#prober ??= new StoreProber(store, store, intervalMs, requestsPerProbe)
   }
 
   read({ flowController }: InternalStore): Partial<StoreStats> {
     const { bytesPerSecond = Number.POSITIVE_INFINITY, discardRatio = 0 } = flowController?.limits ?? {}
+    const config = this.#runtime.context.config.current
     return {
       release: productVersion,
+      electionTimeoutMs: config['raftstore.raft-base-tick-interval'] * config['raftstore.raft-election-timeout-ticks'],
       isThrottled: bytesPerSecond !== Number.POSITIVE_INFINITY || discardRatio > 0,
       ...(this.#pdMemberId !== undefined && { pdMemberId: this.#pdMemberId }),
-      ...(this.#prober !== undefined && { probes: this.#prober.results }),
+      ...(this.#prober !== undefined && { probes: this.#prober.results, slowProbes: this.#prober.slowStores }),
     }
   }
 

@@ -1,0 +1,50 @@
+import { InProcessServers, inProcessRpc, type StoreMeta, sleep, unary } from '@stratakv/core'
+import { simulatedClock } from '@stratakv/testkit'
+import { expect, it, onTestFinished } from 'vitest'
+import { handshakeMethod } from '../src/transport/handshake.ts'
+import { StoreProber } from '../src/transport/store-prober.ts'
+
+/** Store 1 probes store 2 over a link that delays each request by `delayMs`. */
+function probeOver(delayMs: (request: { index: number; paddingBytes: number }) => number) {
+  const clock = simulatedClock()
+  const servers = new InProcessServers()
+  let index = 0
+  servers.serve('store2:20160', [
+    unary(handshakeMethod, async ({ clusterId, from, to }, call) => {
+      await sleep(clock, delayMs({ index: index++, paddingBytes: call.metadata('stratakv-padding')?.length ?? 0 }))
+      return { clusterId, from: to, to: from }
+    }),
+  ])
+  const placementDriver = { stores: async () => [{ id: 2, address: 'store2:20160' } as StoreMeta] }
+  const deps = { clock, rpc: inProcessRpc({ clock }, servers), placementDriver }
+  const prober = new StoreProber(deps, { clusterId: 7n, storeId: 1 }, 5000, 5)
+  onTestFinished(() => prober.close())
+  return { clock, prober }
+}
+
+it('does not reach a store over a link that drops large packets', async () => {
+  const { clock, prober } = probeOver(({ paddingBytes }) => (paddingBytes > 1400 ? 60_000 : 1))
+  await clock.advance(20_000)
+  expect(prober.results).toEqual({ 2: false })
+})
+
+it('reports a link that loses packets, until that ends', async () => {
+  let isLossy = true
+  const { clock, prober } = probeOver(({ index }) => (isLossy && index % 4 === 3 ? 205 : 1))
+  await clock.advance(40_000)
+  expect(prober.slowStores).toEqual([2])
+
+  isLossy = false
+  await clock.advance(30_000)
+  expect(prober.slowStores).toEqual([])
+})
+
+it.each<[string, (request: { index: number }) => number]>([
+  ['is long', () => 300],
+  ['rarely loses a packet', ({ index }) => (index % 20 === 0 ? 205 : 1)],
+])('does not report a link that %s', async (_, delayMs) => {
+  const { clock, prober } = probeOver(delayMs)
+  await clock.advance(60_000)
+  expect(prober.results).toEqual({ 2: true })
+  expect(prober.slowStores).toEqual([])
+})
