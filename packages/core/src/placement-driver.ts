@@ -94,6 +94,12 @@ export interface StoreStats {
   readonly reserveBytes?: number
   /** True in the last heartbeat of a store that a failure has stopped. */
   readonly hasFailed?: boolean
+  /** With `hasFailed`, the code of the error at the root of the failure, such as `ENGINE_CORRUPTION`, if it has one. */
+  readonly failureCode?: string
+  /** The OS error, such as `EROFS`, that keeps the store from writing new files. Omitted if it can. */
+  readonly diskErrno?: string
+  /** The part of the data directory, such as `raft-engine`, whose files were deleted while the store was running. */
+  readonly lostDirectory?: string
   /** True while flow control limits the rate of writes. */
   readonly isThrottled?: boolean
   /** The store's wall clock when it sent the heartbeat, in Unix ms. */

@@ -1,4 +1,12 @@
-import { type Clock, type FileSystem, StrataError, type Timer } from '@stratakv/core'
+import {
+  type Clock,
+  FileIoError,
+  FileNotFoundError,
+  type FileSystem,
+  NoSpaceError,
+  StrataError,
+  type Timer,
+} from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 
 /**
@@ -18,6 +26,8 @@ export class DiskHangError extends StrataError {
 export interface DiskWatchdog {
   /** Resolves when a disk hangs. */
   readonly hung: Promise<DiskHangError>
+  /** The OS error, such as `EROFS`, of a directory whose last two probes have failed. */
+  readonly errno: string | undefined
   /** Stops probing, and waits for the probes in flight. */
   close(): Promise<void>
 }
@@ -43,6 +53,7 @@ export function watchDisks(
   checkArgument('timeoutMs', timeoutMs, is.nonNegative)
   const { fs, clock } = deps
   const inFlight = new Map<string, { ticks: number; readonly done: Promise<unknown> }>()
+  const failures = new Map<string, { readonly errno: string; readonly isRepeated: boolean }>()
   let timer: Timer | undefined
   const hung = new Promise<DiskHangError>((resolve) => {
     const tick = () => {
@@ -51,10 +62,17 @@ export function watchDisks(
         if (pending === undefined) {
           // A probe that fails is not treated as a hang: a store with a full disk must keep serving reads, and the
           // engines report their own I/O errors.
-          const onSettled = () => inFlight.delete(directory)
+          const onSettled = (errno: string | undefined) => {
+            inFlight.delete(directory)
+            if (errno === undefined) failures.delete(directory)
+            else failures.set(directory, { errno, isRepeated: failures.has(directory) })
+          }
           inFlight.set(directory, {
             ticks: 0,
-            done: probe(fs, `${directory}/disk-probe.tmp`).then(onSettled, onSettled),
+            done: probe(fs, `${directory}/disk-probe.tmp`).then(
+              () => onSettled(undefined),
+              (error) => onSettled(errnoOf(error)),
+            ),
           })
         } else if (++pending.ticks >= ticksPerTimeout) return resolve(new DiskHangError(directory, timeoutMs))
       }
@@ -67,6 +85,9 @@ export function watchDisks(
   })
   return {
     hung,
+    get errno() {
+      return [...failures.values()].find(({ isRepeated }) => isRepeated)?.errno
+    },
     async close() {
       timer?.cancel()
       await Promise.all([...inFlight.values()].map(({ done }) => done))
@@ -74,11 +95,20 @@ export function watchDisks(
   }
 }
 
+function errnoOf(error: unknown): string | undefined {
+  if (error instanceof NoSpaceError) return 'ENOSPC'
+  if (error instanceof FileNotFoundError) return 'ENOENT'
+  return error instanceof FileIoError ? error.errno : undefined
+}
+
 async function probe(fs: Pick<FileSystem, 'open' | 'remove'>, path: string): Promise<void> {
   const file = await fs.open(path, 'create')
   try {
     await file.writeAt([new Uint8Array(1)], 0)
     await file.sync('all')
+  } catch (error) {
+    // The free space shows a lack of bytes. It does not show a lack of inodes, which fails the `open`.
+    if (!(error instanceof NoSpaceError)) throw error
   } finally {
     await file.close()
     await fs.remove(path)

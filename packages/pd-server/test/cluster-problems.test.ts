@@ -100,10 +100,28 @@ it.each([1, 3, 4])('finds nothing in a healthy cluster of %s, also after a resta
   expect(types()).toEqual([])
 })
 
+it.each<Partial<StoreStats>>([{ failureCode: 'ENGINE_CORRUPTION' }, { lostDirectory: 'kv' }])(
+  'advises replacing a stopped store with %o only if its regions have a quorum without it',
+  async (damage) => {
+    const [single, three] = [await cluster(1), await cluster(3)]
+    for (const each of [single, three]) {
+      each.stats[1] = { hasFailed: true, ...damage }
+      await each.pass(10)
+    }
+    expect(single.problem('store-down').advice.action).toEqual({ kind: 'inspect' })
+
+    await three.follow('store-down')
+    expect(three.sample.pd.storeRecord(1)?.isDestroyed).toBe(true)
+  },
+)
+
 it.each<[string, Partial<StoreStats>, number]>([
   ['disk-full', { availableBytes: 0 }, 0],
   ['disk-low', { availableBytes: 2 ** 30 }, 0],
   ['disk-low', { capacityBytes: 1000, availableBytes: 600, reserveBytes: 500 }, 0],
+  ['disk-faulty', { diskErrno: 'EROFS' }, 0],
+  ['disk-faulty', { lostDirectory: 'kv' }, 0],
+  ['disk-full', { availableBytes: 0, diskErrno: 'ENOSPC' }, 0],
   ['disk-slow', { slowScore: 16 }, 0],
   ['store-down', { hasFailed: true }, 0],
   ['store-busy', { isBusy: true }, 30],

@@ -1,5 +1,6 @@
 import { getHeapStatistics } from 'node:v8'
 import type { LoopLoad } from './loop-load.ts'
+import { readMemoryUsage } from './memory/memory-usage.ts'
 
 /** A snapshot of process activity, formatted by {@link formatActivity}. */
 export interface Activity {
@@ -19,7 +20,7 @@ export interface Activity {
 /** Reads the active resources and memory statistics of the process. Takes less than a millisecond. */
 export function readActivity(): Pick<Activity, 'resources' | 'memory'> {
   const { used_heap_size, heap_size_limit, malloced_memory } = getHeapStatistics()
-  const { rss, external, arrayBuffers } = process.memoryUsage()
+  const { rss, external, arrayBuffers } = readMemoryUsage()
   return {
     resources: process.getActiveResourcesInfo(),
     memory: { rss, used_heap_size, heap_size_limit, malloced_memory, external, arrayBuffers },

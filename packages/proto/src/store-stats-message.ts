@@ -24,8 +24,13 @@ const integerKeys = [
   ['pdMemberId', 'stratakv-pd-member'],
   ['reserveBytes', 'stratakv-reserve-bytes'],
 ] as const
-/** The version follows it. */
-const releasePrefix = 'stratakv-release-'
+/** The text follows the prefix. */
+const textPrefixes = [
+  ['release', 'stratakv-release-'],
+  ['failureCode', 'stratakv-failure-code-'],
+  ['diskErrno', 'stratakv-disk-errno-'],
+  ['lostDirectory', 'stratakv-lost-directory-'],
+] as const
 /** A store's ID follows it. The value is 1 if the probe has succeeded. */
 const probePrefix = 'stratakv-probe-'
 /** A store's ID follows it. */
@@ -34,7 +39,7 @@ const slowProbePrefix = 'stratakv-slow-probe-'
 type Extension = StoreStatsMessage['opLatencies'][number]
 
 function encodeExtensions(stats: StoreStats): Extension[] {
-  const { release, probes = {} } = stats
+  const { probes = {} } = stats
   const latencies = latencyKeys.map(([field, key]) => [key, stats[field]] as const)
   return [
     ...latencies.flatMap(([key, ms]) => (ms === undefined ? [] : [{ key, value: Math.round(ms * 1000) }])),
@@ -42,7 +47,9 @@ function encodeExtensions(stats: StoreStats): Extension[] {
     ...integerKeys.flatMap(([field, key]) =>
       stats[field] === undefined ? [] : [{ key, value: Math.ceil(stats[field]) }],
     ),
-    ...(release === undefined ? [] : [{ key: `${releasePrefix}${release}`, value: 1 }]),
+    ...textPrefixes.flatMap(([field, prefix]) =>
+      stats[field] === undefined ? [] : [{ key: `${prefix}${stats[field]}`, value: 1 }],
+    ),
     ...Object.entries(probes).map(([id, isReached]) => ({ key: `${probePrefix}${id}`, value: Number(isReached) })),
     ...(stats.slowProbes ?? []).map((id) => ({ key: `${slowProbePrefix}${id}`, value: 1 })),
   ]
@@ -58,7 +65,7 @@ function decodeExtensions(extensions: readonly Extension[]): Partial<StoreStats>
     ...latencyKeys.flatMap(([field, key]) => named(key).map(({ value }) => [field, value / 1000])),
     ...flagKeys.flatMap(([field, key]) => named(key).map(() => [field, true])),
     ...integerKeys.flatMap(([field, key]) => named(key).map(({ value }) => [field, value])),
-    ...prefixed(releasePrefix).map(([release]) => ['release', release]),
+    ...textPrefixes.flatMap(([field, prefix]) => prefixed(prefix).map(([text]) => [field, text])),
     ...(probes.length === 0 ? [] : [['probes', Object.fromEntries(probes)]]),
     ...(slowProbes.length === 0 ? [] : [['slowProbes', slowProbes]]),
   ])

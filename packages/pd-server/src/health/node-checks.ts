@@ -18,6 +18,20 @@ export const isFull = ({ availableBytes, capacityBytes }: StoreStats) => availab
 const isNearReserve = ({ availableBytes, capacityBytes, reserveBytes = 0 }: StoreStats) =>
   capacityBytes > 0 && availableBytes < 1.25 * reserveBytes
 
+/** What to do about the usual errors of a store's disk probe. */
+const errnoAdvice = new Map([
+  ['ENOSPC', 'Its disk has no free inodes (see `df -i`), or a quota is used up. Delete files of other programs.'],
+  ['EROFS', 'Its disk is mounted read-only. Look for the cause in the kernel log, and remount or replace the disk.'],
+  ['EACCES', 'Restore the owner and the permissions of its directories.'],
+  ['EMFILE', 'It has run out of file descriptors. Raise its limit (`ulimit -n`), and restart it.'],
+  ['ENOENT', 'One of its directories, such as snap/, has been removed. Restart it.'],
+])
+
+/** A restart does not repair these failures. */
+const corruptionCodes: readonly unknown[] = ['ENGINE_CORRUPTION', 'RAFT_LOG_CORRUPTION']
+
+const replacement = 'remove the store with force=true, and start the node with an empty data directory'
+
 interface StoreCheck extends Pick<Diagnosis, 'type' | 'advice' | 'action'> {
   readonly isAffected: (stats: StoreStats, survey: ClusterSurvey) => boolean
   /** The names of the stores follow it. */
@@ -30,7 +44,7 @@ const storeChecks: readonly StoreCheck[] = [
     type: 'disk-full',
     isAffected: isFull,
     message: 'Free disk space is below storage.reserve-space, so new data is rejected',
-    advice: 'Free up or enlarge the disk. The store then resumes by itself.',
+    advice: 'Free up or enlarge the disk, or delete data and run `stratakv gc`. The store then resumes by itself.',
     action: { kind: 'free-space' },
   },
   {
@@ -78,6 +92,7 @@ export function checkNodes(survey: ClusterSurvey): Diagnosis[] {
     ...survey.down.map((store) => downStore(survey, store)),
     ...unreachableStores(survey),
     ...lossyLinks(survey),
+    ...survey.up.flatMap((store) => faultyDisk(survey, store)),
     ...reported,
     ...faultyMembers(survey),
     ...twoMembers(survey),
@@ -93,6 +108,44 @@ function noStore({ stores, nowMs }: ClusterSurvey): Diagnosis[] {
   return [{ type: 'no-store', message: 'No store has joined.', advice, action: { kind: 'add-store' } }]
 }
 
+function faultyDisk(survey: ClusterSurvey, { meta: { id }, stats }: StoreRecord): Diagnosis[] {
+  const problem = { type: 'disk-faulty', storeIds: [id] } as const
+  if (stats?.lostDirectory !== undefined) {
+    const message = `The files in ${stats.lostDirectory}/ of ${survey.describe([id])} were deleted while it was running.`
+    if (stats.lostDirectory === 'pd' && survey.pd.memberHealth().length > 1)
+      return [
+        {
+          ...problem,
+          message,
+          advice: 'Restart the node while the other PD members are up. They restore its pd/.',
+          action: { kind: 'restart' },
+        },
+      ]
+    const advice =
+      stats.lostDirectory !== 'pd' && hasQuorumsWithout(survey, id)
+        ? `Stop the node, ${replacement}.`
+        : 'Do not stop it, because the cluster depends on it. Run `stratakv backup` now, while it may still serve.'
+    return [{ ...problem, message, advice }]
+  }
+
+  // Some file systems cannot create a file without free bytes either.
+  if (stats?.diskErrno === undefined || (stats.diskErrno === 'ENOSPC' && isFull(stats))) return []
+  const message = `New files cannot be written on ${survey.describe([id])}: ${stats.diskErrno}.`
+  const advice = errnoAdvice.get(stats.diskErrno) ?? 'Check its disk, its log and the kernel log.'
+  return [{ ...problem, message, advice }]
+}
+
+function hasQuorumsWithout(survey: ClusterSurvey, id: StoreId): boolean {
+  return survey.pd.regions
+    .regionsOnStore(id)
+    .every(({ region }) =>
+      formsQuorum(
+        region,
+        ({ storeId }) => storeId !== id && survey.isUp(storeId) && !survey.lagging.get(storeId)?.has(region.id),
+      ),
+    )
+}
+
 function downStore(survey: ClusterSurvey, { meta, stats, lastHeartbeatServingMs = 0 }: StoreRecord): Diagnosis {
   const { pd, nowMs } = survey
   const { id } = meta
@@ -105,14 +158,21 @@ function downStore(survey: ClusterSurvey, { meta, stats, lastHeartbeatServingMs 
   }
 
   const message = stats?.hasFailed
-    ? `A failure has stopped ${name}.`
+    ? `A failure has stopped ${name}${stats.failureCode === undefined ? '' : `: ${stats.failureCode}`}.`
     : `PD has had no heartbeat for ${formatSeconds(nowMs - lastHeartbeatServingMs)} from ${name}, which is down.`
   const restart = 'Fix the cause that the end of its log names, and restart it.'
-  const hasQuorums = pd.regions
-    .regionsOnStore(id)
-    .every(({ region }) =>
-      formsQuorum(region, ({ storeId }) => survey.isUp(storeId) && !survey.lagging.get(storeId)?.has(region.id)),
-    )
+  const hasQuorums = hasQuorumsWithout(survey, id)
+  if (corruptionCodes.includes(stats?.failureCode) || ![undefined, 'pd'].includes(stats?.lostDirectory)) {
+    const damaged = { ...problem, message, runbook: 'operations.md#replace-a-store-with-corrupt-data' }
+    const cause = 'Its data is corrupt or incomplete, which a restart does not repair.'
+    if (!hasQuorums)
+      return {
+        ...damaged,
+        advice: `${cause} Keep its files, because its regions have no quorum without it. Bring back the other stores, or restore a backup.`,
+      }
+    const action = { kind: 'pd-request', method: 'DELETE', path: `/store/${id}?force=true` } as const
+    return { ...damaged, advice: `${cause} Check its disk, ${replacement}.`, action }
+  }
   if (meta.state !== 'up' || !hasQuorums) return { ...problem, message, advice: restart, action: { kind: 'restart' } }
   if (pd.removalObstacle(id) !== undefined || survey.countImmovable(id) > 0) {
     const advice = `${restart} If it will not return, add a store first: no other can take its replicas.`

@@ -7,6 +7,7 @@ export const problemTypes = {
   'no-store': ['critical', 'operations.md#run-a-cluster'],
   'store-down': ['critical', 'health.md#a-node-is-down'],
   'pd-member-down': ['critical', 'health.md#a-node-is-down'],
+  'disk-faulty': ['critical', 'health.md#a-disk-is-faulty'],
   'disk-full': ['critical', 'recovery.md#a-disk-is-full'],
   'store-unreachable': ['warning', 'health.md#a-node-is-unreachable'],
   'pd-member-lagging': ['warning', 'health.md#a-node-is-slow'],

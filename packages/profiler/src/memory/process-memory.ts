@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { getHeapStatistics } from 'node:v8'
 import { type MallocStats, openMallocStats } from './malloc-stats.ts'
+import { readMemoryUsage } from './memory-usage.ts'
 
 /** What the kernel, V8 and the allocator report about a process. All values are in bytes. */
 export interface ProcessMemory {
@@ -33,7 +34,7 @@ export class ProcessMemoryMeter {
       this.#malloc = this.#allocator.read?.()
       this.#skipCount = Math.floor((this.#malloc?.freeChunkCount ?? 0) / maxChunksPerMeasurement)
     }
-    const { rss, heapUsed, arrayBuffers } = process.memoryUsage()
+    const { rss, heapUsed, arrayBuffers } = readMemoryUsage()
     return {
       residentBytes: rss,
       mappedFileBytes: readMappedFileBytes(),

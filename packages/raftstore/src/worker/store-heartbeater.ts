@@ -1,13 +1,14 @@
-import type {
-  Clock,
-  DiskSpace,
-  LoopDelayMonitor,
-  PlacementDriver,
-  RecoveryPlan,
-  StoreReport,
-  StoreStats,
-  Telemetry,
-  Timer,
+import {
+  type Clock,
+  type DiskSpace,
+  type LoopDelayMonitor,
+  type PlacementDriver,
+  type RecoveryPlan,
+  type StoreReport,
+  type StoreStats,
+  StrataError,
+  type Telemetry,
+  type Timer,
 } from '@stratakv/core'
 import type { KvFlow, RaftKv } from '../raft-kv.ts'
 import { DiskMonitor, type DiskMonitorDeps } from './disk-monitor.ts'
@@ -92,7 +93,7 @@ export class StoreHeartbeater {
     this.#health = new StoreHealth({ ...this.#deps, loopDelay: this.#deps.openLoopDelay?.() }, this.#options)
     await this.#disk.check()
     await this.#sendHeartbeat()
-    void this.#deps.store.failed.then(() => this.#reportFailure())
+    void this.#deps.store.failed.then((error) => this.#reportFailure(error))
     this.#runPeriodically(
       'disk space check',
       () => checkIntervalMs,
@@ -121,9 +122,12 @@ export class StoreHeartbeater {
   }
 
   /** Repeats the last stats, because the engine may no longer respond. If this is lost, PD still notices the silence. */
-  #reportFailure(): void {
+  #reportFailure(error: Error): void {
     if (this.#isClosed || this.#lastStats === undefined) return
-    this.#deps.placementDriver.storeHeartbeat({ ...this.#lastStats, isBusy: true, hasFailed: true }).catch(() => {})
+    // Only the code is sent, because a message may contain keys.
+    const failureCode = rootCodeOf(error)
+    const stats = { ...this.#lastStats, isBusy: true, hasFailed: true, ...(failureCode && { failureCode }) }
+    this.#deps.placementDriver.storeHeartbeat(stats).catch(() => {})
   }
 
   /**
@@ -277,4 +281,9 @@ export class StoreHeartbeater {
   #unixSeconds(): number {
     return Math.floor(this.#deps.clock.unixMs() / 1000)
   }
+}
+
+function rootCodeOf(error: unknown): string | undefined {
+  if (!(error instanceof Error)) return undefined
+  return rootCodeOf(error.cause) ?? (error instanceof StrataError ? error.code : undefined)
 }

@@ -21,6 +21,7 @@ export class LiveConfig<Values extends Config = Config> {
   /** Saves are serialized, so that concurrent changes do not overwrite each other in the file. */
   #saving: Promise<void> = Promise.resolve()
   readonly #listeners: ((config: Config) => void)[] = []
+  readonly #checks: ((config: Config) => void)[] = [checkRelatedKeys]
 
   /**
    * @param file path of the config file. If `undefined`, changes are lost at restart.
@@ -57,6 +58,14 @@ export class LiveConfig<Values extends Config = Config> {
     this.#persistent = { ...this.#persistent, ...values }
   }
 
+  /**
+   * Rejects the changes and reloads for whose result `check` throws.
+   * @internal
+   */
+  addCheck(check: (config: Config) => void): void {
+    this.#checks.push(check)
+  }
+
   /** Calls `listener` after each change, for components that cache values. Its errors are logged. */
   onChange(listener: (config: Values) => void): void {
     checkArgument('listener', listener, is.function)
@@ -74,7 +83,7 @@ export class LiveConfig<Values extends Config = Config> {
     const loaded: ConfigInput = await loadConfigFile(this.#file, this.schema)
     const online = [...this.schema.keys].filter(([, { isOnline }]) => isOnline).map(([key]) => [key, loaded[key]])
     const updated = { ...this.#current, ...Object.fromEntries(online) }
-    checkRelatedKeys(updated)
+    for (const check of this.#checks) check(updated)
     this.#persistent = updated
     this.#replace(updated)
     const differs = (key: string, values: ConfigInput) => !isDeepStrictEqual(loaded[key], values[key])
@@ -116,7 +125,7 @@ export class LiveConfig<Values extends Config = Config> {
     }
     const updated = { ...this.#current, ...parsedValues }
     try {
-      checkRelatedKeys(updated)
+      for (const check of this.#checks) check(updated)
     } catch (error) {
       rejections.push((error as Error).message)
     }

@@ -1,5 +1,5 @@
-import { InvalidArgumentError, type Timer } from '@stratakv/core'
-import { verifyFileSystem, watchDisks } from '@stratakv/file-io/internal'
+import { InvalidArgumentError } from '@stratakv/core'
+import { verifyFileSystem } from '@stratakv/file-io/internal'
 import type { RpcServer } from '@stratakv/grpc'
 import { MemberError } from '@stratakv/pd-server'
 import { configKeys } from '../config/keys.ts'
@@ -27,6 +27,7 @@ import {
 import type { EmbeddedState, InternalStore } from '../store/internal-store.ts'
 import { type OpenStore, openStore } from '../store/open-store.ts'
 import { watchAccessMode } from './access-mode.ts'
+import { type DirectoryWatch, watchDirectory } from './directory-watch.ts'
 import { DisposalStack } from './disposal-stack.ts'
 import { CompositionError } from './errors.ts'
 import type { EngineImplementation } from './implementations.ts'
@@ -34,8 +35,6 @@ import { Ports } from './ports.ts'
 import { RunCounter } from './run-counter.ts'
 import { type NodeRuntime, setUpModules } from './runtime.ts'
 import { productVersion } from './version.ts'
-
-const lockCheckIntervalMs = 1000
 
 /** The node's listen addresses, each as `host:port` with the bound port. */
 export interface Endpoints {
@@ -98,12 +97,14 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
   // The ports open last but must not close first: other stores have to reach this one while it transfers its leaders.
   const portStack = new DisposalStack(context.logger)
   const closePorts = () => portStack.dispose()
+  let directoryWatch: DirectoryWatch | undefined
   const opened = await withRetries(async () => {
     const opened = await openStore(runtime, {
       ...engines,
       ...cluster,
       directory,
       closePorts,
+      diskFaults: () => directoryWatch?.faults() ?? {},
       embedded: embedding,
       pdMemberId: pd && memberIdOf(pd),
     })
@@ -114,7 +115,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
   })
   if (directory && !embedding) saveSettingsOnChange(runtime, directory)
   checkStatusPort(runtime)
-  const diskFailed = directory && watchDirectory(runtime, directory, watchdogStack)
+  directoryWatch = directory && watchDirectory(runtime, directory, watchdogStack)
   let served: Promise<Endpoints> | undefined
   // Shutdown waits for a `serve` in progress before it stops the modules, because `serve` runs their `onServe` hooks.
   drainStack.defer(() => served?.catch(() => {}))
@@ -143,7 +144,9 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
       )
       return ports.serveSockets(ports.intercept([...opened.methods, ...pdMethods]), portStack)
     },
-    failed: Promise.race([opened.failed, pdFailed, diskFailed, access?.failed].filter((cause) => cause !== undefined)),
+    failed: Promise.race(
+      [opened.failed, pdFailed, directoryWatch?.failed, access?.failed].filter((cause) => cause !== undefined),
+    ),
     serve() {
       served ??= withRetries(() => serve(runtime, { ports, portStack, pd, opened })).then(
         (endpoints) => {
@@ -226,28 +229,6 @@ async function openPd(runtime: NodeRuntime, ports: Ports, directory: DataDirecto
   if (join.length > 0)
     throw new CompositionError('part placementDriver', 'it replaces the embedded PD, but embedded-pd.join is set')
   return { pd, placementDriver, records: placementDriver.records }
-}
-
-/** Starts probing the disks of the data and the Raft log, and resolves if one hangs or the directory is gone. */
-function watchDirectory({ context }: NodeRuntime, directory: DataDirectory, stack: DisposalStack): Promise<Error> {
-  const config = context.config.current
-  const logPaths = config['raft-engine.enable'] && config['raft-engine.dir'] ? [config['raft-engine.dir']] : []
-  const deps = { fs: context.fileSystem, clock: context.clock }
-  const { hung } = stack.use(
-    watchDisks(deps, [directory.snapshotPath, ...logPaths], config['raftstore.disk-hang-timeout']),
-  )
-  const { verify } = directory.lock
-  if (verify === undefined) return hung
-  return new Promise((resolve) => {
-    let timer: Timer | undefined
-    const poll = () => {
-      timer = context.clock.after(lockCheckIntervalMs, poll)
-      verify.call(directory.lock).catch(resolve)
-    }
-    poll()
-    stack.defer(() => timer?.cancel())
-    void hung.then(resolve)
-  })
 }
 
 function checkStatusPort({ options, modules }: NodeRuntime): void {

@@ -1,6 +1,7 @@
 import { columnFamilies, type DiskSpace, emptyBytes, type KvEngine } from '@stratakv/core'
 import { DiskSpaceGuard } from '@stratakv/raftstore'
 import { checkDiskSize, memtableBytesOf, rocksdbWorkingBytes } from '../config/disk-budgets.ts'
+import type { Config } from '../config/keys.ts'
 import type { DataDirectory } from '../data-directory/data-directory.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
 import { diskShare } from '../parts/disk-share.ts'
@@ -26,10 +27,20 @@ export async function openDisks(
   const logDiskBytes = logPath === '' ? dataDiskBytes : (await measure(logPath)).capacityBytes
   const isRocksdb = engineImplementation.name === 'rocksdb'
   const memtableBytes = isRocksdb ? memtableBytesOf(config, budgets, dataDiskBytes) : 0
-  if (directory)
-    checkDiskSize(config, { path: directory.path, capacityBytes: dataDiskBytes, memtableBytes, hasLog: logPath === '' })
-  if (logPath !== '')
-    checkDiskSize(config, { path: logPath, capacityBytes: logDiskBytes, memtableBytes: 0, hasLog: true })
+  const checkSizes = (config: Config) => {
+    if (directory)
+      checkDiskSize(config, {
+        path: directory.path,
+        capacityBytes: dataDiskBytes,
+        memtableBytes,
+        hasLog: logPath === '',
+      })
+    if (logPath !== '')
+      checkDiskSize(config, { path: logPath, capacityBytes: logDiskBytes, memtableBytes: 0, hasLog: true })
+  }
+  checkSizes(config)
+  // An online change is saved, and must not make the next start fail.
+  context.config.addCheck(checkSizes)
 
   const diskSpace = await createPart(parts, 'diskSpace', context, () => measureData)
   return {

@@ -57,6 +57,7 @@ import { loadSplitOptions } from '../config/split-keys.ts'
 import type { DataDirectory } from '../data-directory/data-directory.ts'
 import { StartCount } from '../data-directory/start-count.ts'
 import type { DestroyRange, NodeContext, SafeTsLookup, StoreStatsSource, WatchLookup } from '../modules/module.ts'
+import type { DiskFaults } from '../node/directory-watch.ts'
 import { createUnexpectedErrorLogger } from '../node/ports.ts'
 import type { CountedDirectory } from '../node/run-counter.ts'
 import { createPdHttpClient, type NodeRuntime } from '../node/runtime.ts'
@@ -104,6 +105,7 @@ export interface StoreDeps extends Engines {
   readonly embedded: EmbeddedState | undefined
   /** The PD member that runs in this process, if any. */
   readonly pdMemberId: number | undefined
+  diskFaults(): DiskFaults
   /** Runs at shutdown, after the last command and before replication stops. */
   closePorts(): Promise<void>
 }
@@ -134,7 +136,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
     deps,
     joined,
     async () => pdWorker?.reportAll(),
-    () => health.read(store),
+    () => ({ ...health.read(store), ...deps.diskFaults() }),
   )
   const { raftStore, raftKv, heartbeater, pdLog, recordCache } = replication
   // The PD worker starts later, but keeps reporting until the ports have closed.

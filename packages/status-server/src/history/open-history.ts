@@ -40,7 +40,14 @@ export async function startHistory(
 
 const microsecondsPerSecond = 1e6
 
-function processUsage(): ProcessUsage {
+let residentBytes = 0
+
+export function processUsage(): ProcessUsage {
+  try {
+    residentBytes = process.memoryUsage.rss()
+  } catch {
+    // It opens a file. A process without a free descriptor must keep running, so the previous value stands.
+  }
   const { user, system } = process.cpuUsage()
-  return { cpuSeconds: (user + system) / microsecondsPerSecond, memoryBytes: process.memoryUsage.rss() }
+  return { cpuSeconds: (user + system) / microsecondsPerSecond, memoryBytes: residentBytes }
 }
