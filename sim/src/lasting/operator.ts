@@ -40,7 +40,7 @@ export class Operator {
       await this.#drainer.begin(target, 3600)
       await this.#drainer.awaitStoppable(target, 2 * minuteMs)
     } catch (error) {
-      if (!(error instanceof StrataError && error.code.startsWith('STRATAKV_'))) throw error
+      if (!isRefusal(error)) throw error
       this.#cluster.logger.info(`drain has refused: ${error.message}`)
       await this.#drainer.end(target)
       return false
@@ -49,14 +49,27 @@ export class Operator {
     return true
   }
 
-  /** Starts a node that `stop` has stopped, and waits as `drain --until-back` does. */
+  /**
+   * Starts a node that `stop` has stopped, and waits as `drain --until-back` does. The wait may time out only for a
+   * store at the end of a broken link, which cannot recover.
+   */
   async start(node: ClusterNode): Promise<void> {
     const target = await this.#drainer.findStore(node.store.address)
     node.start()
-    await this.#drainer.awaitRecovered(target, maxRecoveryMs)
+    try {
+      await this.#drainer.awaitRecovered(target, maxRecoveryMs)
+    } catch (error) {
+      if (isRefusal(error) && this.#hasBrokenLink(node)) return this.#cluster.logger.info(error.message)
+      throw error
+    }
     const leftMs = backlogMs(node.store)
     if (leftMs > maxBacklogMs)
       throw new Error(`drain says that ${node.store.host} is back, but it has ${Math.round(leftMs)} ms left to apply`)
+  }
+
+  #hasBrokenLink({ store: { host } }: ClusterNode): boolean {
+    const { machines, network } = this.#cluster
+    return machines.some((other) => network.isBlocked(host, other.host) || network.isBlocked(other.host, host))
   }
 
   /** Calls the leader's HTTP API. Waits if an election is in progress, as an operator would. */
@@ -76,4 +89,8 @@ export class Operator {
     if (response?.status !== 200) throw new PdHttpStatusError(url, response?.status ?? 503, String(response?.body))
     return JSON.parse(String(response.body))
   }
+}
+
+function isRefusal(error: unknown): error is StrataError {
+  return error instanceof StrataError && error.code.startsWith('STRATAKV_')
 }

@@ -195,14 +195,15 @@ export class StoreDrainer {
       const node = cluster.nodeOf(id).filter(({ store }) => store.state_name !== 'Offline')
       const healthy = cluster.stores.filter((each) => cluster.faultOf(each) === undefined)
       for (const each of node) {
+        // Comes first, because replicas do not catch up over a broken link.
+        const other = cluster.findCutOff(each, healthy)
+        if (other !== undefined) return `stores ${each.store.id} and ${other.store.id} do not reach each other`
         const regions = await this.#listRegionsOnStore(each.store.id)
         if (!regions.every(isReported)) return unreportedReason
         const laggingCount = regionsWithLaggingPeer(regions, each.store.id).length
         if (laggingCount > 0) return `${pluralize(laggingCount, 'replica')} still catching up`
         const fault = cluster.faultOf(each)
         if (fault !== undefined) return `store ${each.store.id} ${fault}`
-        const other = cluster.findCutOff(each, healthy)
-        if (other !== undefined) return `stores ${each.store.id} and ${other.store.id} do not reach each other`
       }
       // The heartbeat that a store sends at its start cannot show a backlog yet.
       if (node.filter(hasNewHeartbeat).length < node.length) return 'waiting for its next heartbeat'
