@@ -106,12 +106,16 @@ describe('a rejection', () => {
   })
 
   it('does not hide that an earlier attempt may have committed', async () => {
-    let count = 0
+    let hasWritten = false
     const { remote } = await start(({ intercept }) =>
       intercept({
         kvPrewrite: (next) => async (request, call) => {
-          // The first rejection comes too late, and so fails the attempt as a bug of the module.
-          if (count++ === 0) await next(request, call)
+          if (hasWritten) return call.reject('frozen')
+          const response = await next(request, call)
+          // PD may still be splitting at the keyspace's boundaries.
+          if (response.regionError !== undefined) return response
+          hasWritten = true
+          // This rejection comes too late, and so fails the attempt as a bug of the module.
           return call.reject('frozen')
         },
       }),
@@ -188,7 +192,7 @@ describe('a custom command', () => {
       context.intercept({
         rawCoprocessor: (next) => async (request, call) => {
           const response = await next(request, call)
-          if (!losesResponse) return response
+          if (!losesResponse || response.regionError !== undefined) return response
           losesResponse = false
           throw new RpcStatusError(rpcStatus.unavailable, 'lost')
         },
