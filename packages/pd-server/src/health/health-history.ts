@@ -6,7 +6,7 @@ import { isStoreReachable, type StoreRecord } from '../stores.ts'
 const maxLoopDelayMs = 100
 /** An event loop with less delay than this does not explain a slow probe. */
 const maxResponsiveDelayMs = 50
-/** Includes the time that a heartbeat is under way. */
+/** Includes the time that a heartbeat is in flight. */
 const maxClockSkewMs = 1000
 
 /** Conditions that are normal for a moment, and significant only if one heartbeat after another reports them. */
