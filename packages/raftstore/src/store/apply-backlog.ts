@@ -49,19 +49,20 @@ export class ApplyBacklog implements StoreBacklog {
     return Math.min(this.#shareBytes, this.#deps.logGc.options.maxBytes / 2)
   }
 
+  /** True once every replica that was opened at startup has heard from a leader, and has applied what it missed. */
+  hasCaughtUp(): boolean {
+    this.#catchingUp = this.#catchingUp.filter((replica) => replica.stopped === undefined && replica.isBehind)
+    return this.#catchingUp.length === 0
+  }
+
   /**
    * True from the start until every replica has applied what it missed. A replica that hears from no leader has nothing
    * to catch up with. (TiKV 7.5: `busy_on_apply`, for tikv/tikv#15874.)
    */
   isCatchingUp(): boolean {
+    if (this.hasCaughtUp()) return false
     const isStarting = this.#deps.clock.now() - this.#openedAt < this.#electionTimeoutMs
-    this.#catchingUp = this.#catchingUp.filter(
-      (replica) =>
-        replica.stopped === undefined &&
-        replica.isBehind &&
-        (isStarting || replica.peerTracker.hasLiveLeader(this.#electionTimeoutMs)),
-    )
-    return this.#catchingUp.length > 0
+    return isStarting || this.#catchingUp.some(({ peerTracker }) => peerTracker.hasLiveLeader(this.#electionTimeoutMs))
   }
 
   /** Call it periodically. */

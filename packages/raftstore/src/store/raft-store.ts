@@ -394,6 +394,11 @@ export class RaftStore {
     return this.#backlog.isCatchingUp() || this.#backlog.isLong
   }
 
+  /** True once every replica that was opened at startup has caught up with a leader. */
+  hasCaughtUp(): boolean {
+    return this.#backlog.hasCaughtUp()
+  }
+
   /** Replaces the limits of the Raft logs. */
   setLogGc(options: StoreLogGcOptions): void {
     this.#logGc.options = options

@@ -180,6 +180,21 @@ describe('a replica with a backlog to apply', () => {
   })
 })
 
+it('a restarted store that hears from no leader has no backlog, but has not caught up either', async () => {
+  const s = await start()
+  await s.cluster.crashStore(3)
+  await put(s, 'a')
+  s.cluster.network.isLost = ({ to }) => to.storeId === 3
+  await s.cluster.startStore(3)
+  await s.run(3 * electionMs)
+  const { store } = s.on(3)
+  expect([store.hasBacklog(), store.hasCaughtUp()]).toEqual([false, false])
+
+  s.cluster.network.isLost = () => false
+  await s.until(() => store.hasCaughtUp())
+  await s.end()
+})
+
 it('a leader whose store applies far too slowly passes the leadership on', async () => {
   const s = await start()
   slowDownApply(s, 1)

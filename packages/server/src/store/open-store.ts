@@ -249,7 +249,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
         records,
         tickMs: context.config.current['raftstore.raft-base-tick-interval'],
         hasFailed: () => raftStore.failure !== undefined,
-        hasJoined: () => !raftStore.hasBacklog(),
+        hasJoined: () => raftStore.hasCaughtUp(),
       },
     async register(addresses) {
       const statusAddress = joined.advertisable(addresses.statusAddress)
