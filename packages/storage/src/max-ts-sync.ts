@@ -1,5 +1,6 @@
 import type {
   Clock,
+  Instant,
   PlacementDriver,
   Region,
   RegionChange,
@@ -17,10 +18,19 @@ export interface MaxTsSyncDeps {
   readonly concurrency: ConcurrencyManager
   /** Called with each new timestamp before the regions waiting for it are marked as synced. Must not throw. */
   readonly onTimestamp?: (timestamp: Timestamp) => void
+  /** See `StorageDeps.resignLeadership`. */
+  readonly resignLeadership?: ((regionIds: ReadonlySet<RegionId>) => void) | undefined
 }
 
 /** Retry interval: about the time PD needs to elect a new leader. */
 const retryIntervalMs = 500
+/** Longer than an election in PD, during which no other store could get a timestamp either. */
+const resignAfterMs = 10_000
+
+interface PendingSync {
+  /** When to ask another store to take over the region. */
+  resignAt: Instant
+}
 
 /**
  * Raises `max_ts` above all earlier reads of a region when this store becomes its leader. Those reads were served by
@@ -32,8 +42,8 @@ export class MaxTsSync implements RegionObserver {
   readonly #deps: MaxTsSyncDeps
   /** The regions that this store leads, each with the term in which it was elected. */
   readonly #leaderTerms = new Map<RegionId, Term>()
-  /** Regions that are not synced yet. The symbol identifies the call of `#startSync` that added the region. */
-  readonly #pending = new Map<RegionId, symbol>()
+  /** Regions that are not synced yet. The object identifies the call of `#startSync` that added the region. */
+  readonly #pending = new Map<RegionId, PendingSync>()
   /** Newly split regions that have not had a leader yet, and whose parent is synced and led by this store. */
   readonly #splitChildren = new Set<RegionId>()
   /** The most recent attempt to fetch a timestamp. One attempt covers all pending regions. */
@@ -93,7 +103,7 @@ export class MaxTsSync implements RegionObserver {
   #startSync(id: RegionId): void {
     if (this.#isClosed) return
     this.#deps.concurrency.setMaxTsSynced(id, false)
-    this.#pending.set(id, Symbol())
+    this.#pending.set(id, { resignAt: this.#deps.clock.now() + resignAfterMs })
     if (this.#isAttemptScheduled) return
     this.#isAttemptScheduled = true
     // A store often becomes leader of many regions at the same time. One timestamp covers them all.
@@ -116,6 +126,7 @@ export class MaxTsSync implements RegionObserver {
       if (this.#pending.size === 0) return
       this.#timer?.cancel()
       this.#timer = clock.after(retryIntervalMs, () => void this.#sync())
+      this.#resignOverdue()
       return
     }
     for (const [id, token] of requested) {
@@ -125,5 +136,13 @@ export class MaxTsSync implements RegionObserver {
       this.#pending.delete(id)
       concurrency.setMaxTsSynced(id, true)
     }
+  }
+
+  /** PD cannot move the leaders of a store that is cut off from it, so the store must give them up by itself. */
+  #resignOverdue(): void {
+    const now = this.#deps.clock.now()
+    const overdue = [...this.#pending].filter(([, { resignAt }]) => resignAt <= now)
+    for (const [, pending] of overdue) pending.resignAt = now + resignAfterMs
+    if (overdue.length > 0) this.#deps.resignLeadership?.(new Set(overdue.map(([id]) => id)))
   }
 }

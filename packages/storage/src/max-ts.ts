@@ -143,6 +143,16 @@ export class MaxTs {
     return this.#retryAt === undefined ? this.#request : undefined
   }
 
+  /** Resolves to true when {@link lastIssuedTs} is above all that PD had issued before the call; to false if PD fails. */
+  async fetchIssued(): Promise<boolean> {
+    if (this.#deps === undefined) return true
+    // A request in flight may have been served before the call.
+    if (this.#retryAt === undefined) await this.#request
+    const request = this.refresh()
+    await request
+    return request !== undefined && this.#retryAt === undefined
+  }
+
   close(): void {
     this.#isClosed = true
     this.#cancelRequest?.()

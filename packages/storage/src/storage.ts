@@ -85,6 +85,11 @@ export interface StorageDeps {
    * omitted, GC is assumed to be off.
    */
   readonly checkSafePoint?: ((timestamp: Timestamp) => void) | undefined
+  /**
+   * Called every ten seconds or so with the regions that accept no prewrites, because PD has been unreachable since this
+   * store became their leader. It should transfer their leadership, and must not throw. If omitted, they wait for PD.
+   */
+  readonly resignLeadership?: ((regionIds: ReadonlySet<RegionId>) => void) | undefined
   /** Receives slow write commands. If omitted, they are not reported. */
   readonly slowWrites?: SlowWriteLog | undefined
 }
@@ -204,7 +209,8 @@ export class Storage {
   /**
    * The observer that must be notified of the regions that this store leads. Until a region has been reported and PD
    * has returned a timestamp for it, its async-commit and one-phase prewrites are rejected with
-   * MaxTimestampNotSyncedError, as are versioned raw writes. All other requests are served.
+   * MaxTimestampNotSyncedError, as are versioned raw writes. A two-phase prewrite fetches a timestamp itself, and is
+   * rejected only if that fails. All other requests are served.
    */
   get observer(): RegionObserver {
     return this.#maxTsSync

@@ -8,6 +8,7 @@ import {
 import { KeyIsLockedError } from '@stratakv/mvcc'
 import { flushPromises } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { commitCommand } from '../src/commands/commit.ts'
 import { type PrewriteRequest, prewriteCommand } from '../src/commands/prewrite.ts'
 import type { Storage } from '../src/storage.ts'
 import { bytes, memoryKv, wholeRegion } from './memory-kv.ts'
@@ -40,13 +41,34 @@ describe('a region that the store has just become leader of', () => {
     const async = { tryOnePhase: false, asyncCommitSecondaries: [] }
     await expect(prewrite(storage, 5n, async)).rejects.toBeInstanceOf(MaxTimestampNotSyncedError)
     expect(await storage.get({ context, key, version: 5n })).toBeUndefined()
-    const twoPhase = clock.settle(prewrite(storage, 5n, { tryOnePhase: false }), 1000)
-    expect(await twoPhase).toMatchObject({ locked: [], minCommitTs: 0n })
+    const twoPhase = prewrite(storage, 5n, { tryOnePhase: false })
+    await clock.advance(500)
     response.resolve(40n)
+    expect(await twoPhase).toMatchObject({ locked: [], minCommitTs: 0n })
     await leading
     expect(await prewrite(storage, 6n, { mutations: [{ kind: 'put', key: bytes('other') }] })).toMatchObject({
       onePhaseCommitTs: 41n,
     })
+  })
+
+  it('accepts no two-phase prewrite without PD, because it could be committed below a backup', async () => {
+    const { storage, clock } = unsynced(() => new Promise(() => {}))
+    const twoPhase = clock.settle(prewrite(storage, 5n, { tryOnePhase: false }), 1000)
+    await expect(twoPhase).rejects.toBeInstanceOf(MaxTimestampNotSyncedError)
+  })
+
+  it('does not take the bound of a two-phase commit from a request that was already in flight', async () => {
+    const early = deferred<Timestamp>()
+    let calls = 0
+    const { storage } = unsynced(async () => (calls++ === 0 ? early.promise : 30n))
+    void storage.concurrency.maxTsBound.refresh()
+    const twoPhase = prewrite(storage, 5n, { tryOnePhase: false })
+    await flushPromises()
+    early.resolve(10n)
+    await twoPhase
+
+    const commit = storage.execute(commitCommand({ context, keys: [key], startTs: 5n, commitTs: 20n }))
+    await expect(commit).rejects.toThrow('older than the prewrite')
   })
 
   // After a restart the store has forgotten the read at 30. Without the sync, the write would commit at 6, below that read.

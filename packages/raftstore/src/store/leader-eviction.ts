@@ -1,4 +1,4 @@
-import { type Clock, type Instant, type LogIndex, type PeerId, sleep } from '@stratakv/core'
+import { type Clock, type Instant, type LogIndex, type PeerId, type RegionId, sleep } from '@stratakv/core'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
@@ -37,17 +37,19 @@ export async function transferWhenReady(replica: Replica, id: PeerId, clock: Clo
 }
 
 /**
- * Transfers the leadership of every region that this store leads to a voter on another store. Resolves when no
+ * Transfers the leadership of `regionIds`, or of every region that this store leads, to a voter on another store. Resolves when no
  * transferable region is left, or after `timeoutMs`. Without this, those regions have no leader for an election timeout
  * after the store shuts down. A region whose other voters are down, or do not catch up in time, keeps its leader.
  */
 export async function evictLeaders(
   { replicas, clock }: { readonly replicas: ReplicaTable; readonly clock: Clock },
   timeoutMs: number,
+  regionIds?: ReadonlySet<RegionId>,
 ): Promise<void> {
   const startedAt = clock.now()
   const committed = new Map<Replica, LogIndex>()
-  while (transferAll(replicas, committed, clock.now()) && clock.now() < startedAt + timeoutMs)
+  const selected = () => [...replicas.values()].filter(({ regionId }) => regionIds?.has(regionId) ?? true)
+  while (transferAll(selected(), committed, clock.now()) && clock.now() < startedAt + timeoutMs)
     await sleep(clock, nextPollIntervalMs(clock.now() - startedAt))
 }
 
@@ -55,10 +57,10 @@ export async function evictLeaders(
  * Starts the transfers. Returns true if this store still leads a region that has a connected voter.
  * @param committed each leader's commit index when it was first seen; filled by this function
  */
-function transferAll(replicas: ReplicaTable, committed: Map<Replica, LogIndex>, now: Instant): boolean {
+function transferAll(replicas: readonly Replica[], committed: Map<Replica, LogIndex>, now: Instant): boolean {
   let hasRemaining = false
   let roundRobinIndex = 0
-  for (const replica of replicas.values()) {
+  for (const replica of replicas) {
     const voters = replica.isLeader ? connectedVoters(replica) : []
     if (voters.length === 0) continue
     hasRemaining = true

@@ -497,9 +497,12 @@ export class RaftStore {
     for (const replica of this.replicas.values()) if (!replica.isLeader) replica.peerTracker.wakeUpLeader()
   }
 
-  /** Transfers the leadership of every region that this store leads to other stores. The store keeps running. */
-  async evictLeaders(timeoutMs: number): Promise<void> {
-    return evictLeaders(this, timeoutMs)
+  /**
+   * Transfers the leadership of regions to other stores. The store keeps running.
+   * @param regionIds default: all regions that this store leads
+   */
+  async evictLeaders(timeoutMs: number, regionIds?: ReadonlySet<RegionId>): Promise<void> {
+    return evictLeaders(this, timeoutMs, regionIds)
   }
 
   /**

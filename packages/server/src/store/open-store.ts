@@ -84,6 +84,8 @@ import type { Store } from './store.ts'
 
 /** Maximum size of one write that persists in-memory locks before a leader transfer or merge. */
 const maxHandoverWriteBytes = KiB(512)
+/** How long a store that is cut off from PD tries to transfer a leader, before the next attempt. */
+const resignTimeoutMs = 2000
 
 function writeBackOptions(capacityBytes: number): WriteBackEngineOptions {
   return {
@@ -563,6 +565,7 @@ async function openCommands(
       guardRangeDeletion: guard && ((deletion) => guard.run(deletion)),
       apiVersion,
       slowWrites: slowCommands,
+      resignLeadership: (regionIds) => void raft.raftStore.evictLeaders(resignTimeoutMs, regionIds),
       checkSafePoint: (timestamp) => safePointGuard.check(timestamp),
       destroyRange: modules.intercept('destroyRange', rangeDestroyer(raft)),
     },

@@ -113,8 +113,8 @@ export interface PrewriteResponse {
 /**
  * Implements KvPrewrite, for optimistic and pessimistic transactions. Locks of other transactions are part of the
  * response; every other failure is thrown: MvccWriteConflictError, AlreadyExistError, PessimisticLockNotFoundError,
- * LockTypeNotMatchError, AssertionFailedError, MvccKeyTooLargeError, InvalidTxnRequestError. If the client requests async
- * or one-phase commit and `max_ts` is not synced, throws MaxTimestampNotSyncedError.
+ * LockTypeNotMatchError, AssertionFailedError, MvccKeyTooLargeError, InvalidTxnRequestError. If `max_ts` is not synced,
+ * throws MaxTimestampNotSyncedError; for two-phase commit, only if PD does not respond.
  */
 export function prewriteCommand(request: PrewriteRequest): WriteCommand<PrewriteResponse> {
   const keys = encodeKeys(request.mutations.map(({ key }) => key))
@@ -235,7 +235,7 @@ class Prewriter implements TxnConcurrencyControl {
     for (const key of this.secondaries ?? []) checkReferencedKey(key, this.env)
     const refreshed = this.refreshMaxTsBound()
     if (refreshed !== undefined) yield refreshed
-    this.checkMaxTsSynced()
+    yield* this.checkMaxTsSynced()
     // If start_ts is below the safe point, GC may have removed a conflicting write record or this transaction's
     // rollback record.
     this.env.checkSafePoint?.(this.request.startTs)
@@ -255,17 +255,14 @@ class Prewriter implements TxnConcurrencyControl {
   /**
    * After a period without reads, the store's upper bound on max_ts is stale. Refreshing it from PD is cheaper than
    * falling back to two-phase commit.
-   *
-   * A new leader must know the timestamps that its predecessor has closed. If PD is unreachable, two-phase commit goes on
-   * without them, because only a faulty client depends on that.
    */
   private refreshMaxTsBound(): Promise<void> | undefined {
-    const isAsyncOrOnePhase = this.tryOnePhase || this.secondaries !== undefined
-    const { concurrency } = this.env
-    const isStale = isAsyncOrOnePhase
-      ? this.maxTs() >= this.maxCommitTs()
-      : !concurrency.isMaxTsSynced(this.request.context.kv.regionId)
-    return isStale ? concurrency.maxTsBound.refresh() : undefined
+    const isStale = this.calculatesCommitTs() && this.maxTs() >= this.maxCommitTs()
+    return isStale ? this.env.concurrency.maxTsBound.refresh() : undefined
+  }
+
+  private calculatesCommitTs(): boolean {
+    return this.tryOnePhase || this.secondaries !== undefined
   }
 
   maxTs(): Timestamp {
@@ -347,10 +344,16 @@ class Prewriter implements TxnConcurrencyControl {
     else if (minCommitTs > this.minCommitTs) this.minCommitTs = minCommitTs
   }
 
-  private checkMaxTsSynced(): void {
-    if (this.secondaries === undefined && !this.tryOnePhase) return
+  /**
+   * A new leader must know the timestamps that its predecessor has served or closed. A two-phase prewrite waits for PD
+   * instead of failing at once, because TiKV never rejects it, and not every client retries after this error.
+   */
+  private *checkMaxTsSynced(): Steps<void> {
+    const { concurrency } = this.env
     const { regionId } = this.request.context.kv
-    if (!this.env.concurrency.isMaxTsSynced(regionId)) throw new MaxTimestampNotSyncedError(regionId)
+    if (concurrency.isMaxTsSynced(regionId)) return
+    if (this.calculatesCommitTs() || !(yield* wait(concurrency.maxTsBound.fetchIssued())))
+      throw new MaxTimestampNotSyncedError(regionId)
   }
 
   /** Falls back from async or one-phase commit to two-phase commit. All further locks are two-phase commit locks. */
