@@ -1,5 +1,5 @@
 import { statfs } from 'node:fs/promises'
-import { type Logger, MiB, NoSpaceError, systemClock } from '@stratakv/core'
+import { type Clock, type Logger, MiB, NoSpaceError } from '@stratakv/core'
 import type { Config, StorageNode } from '@stratakv/server'
 import { abortableSleep } from './supervisor/abortable-sleep.ts'
 
@@ -21,19 +21,20 @@ export function isNoSpace(error: unknown): boolean {
 export async function restartWhenSpaceIsFree(
   failed: StorageNode,
   open: (config: Config) => Promise<StorageNode>,
-  { logger, signal }: { readonly logger: Logger; readonly signal: AbortSignal },
+  { clock, logger, signal }: { readonly clock: Clock; readonly logger: Logger; readonly signal: AbortSignal },
 ): Promise<StorageNode> {
-  // It has the changes that were made online.
-  const { config } = failed
-  logger.warn('the disk is full: the node will restart when there is space', { neededBytes: neededBytesOf(config) })
+  logger.warn('the disk is full: the node will restart when there is space', {
+    neededBytes: neededBytesOf(failed.config),
+  })
   let node = failed
   for (;;) {
     try {
-      do await abortableSleep(systemClock(), pollIntervalMs, signal)
-      while (!(await hasSpace(config)))
+      do await abortableSleep(clock, pollIntervalMs, signal)
+      while (!(await hasSpace(failed.config)))
 
       await node.close().catch((error) => logger.warn('failed to close the node cleanly', { error: String(error) }))
-      node = await open(config)
+      // Online changes replace the config, and the failed node accepts them until it is closed.
+      node = await open(failed.config)
       await node.serve()
       logger.info('the node has restarted after a full disk')
       return node

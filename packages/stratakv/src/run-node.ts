@@ -124,7 +124,7 @@ export async function runNode({
         reason = typeof outcome === 'string' ? outcome : handleFatalError(node, outcome)
         break
       }
-      node = await restartWhenSpaceIsFree(node, open, { logger, signal })
+      node = await restartWhenSpaceIsFree(node, open, { clock: systemClock(), logger, signal })
       if (!signal.aborted) continue
       reason = await stopReason
       break

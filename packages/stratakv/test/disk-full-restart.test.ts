@@ -3,9 +3,13 @@ import { rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { connect } from '@stratakv/client/grpc'
-import { MiB } from '@stratakv/core'
+import { MiB, silentLogger } from '@stratakv/core'
+import { type Config, StorageNode } from '@stratakv/server'
+import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
+import { temporaryDirectory } from '../../server/test/support/embedded.ts'
 import { mountSmallDisk, whyNoMount } from '../../server/test/support/small-disk.ts'
+import { restartWhenSpaceIsFree } from '../src/disk-full-restart.ts'
 import { bundleCli } from './support/command-bundle.ts'
 import { NodeProcess } from './support/node-process.ts'
 
@@ -14,6 +18,27 @@ async function freeAddress(): Promise<string> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   return `127.0.0.1:${(server.address() as { port: number }).port}`
 }
+
+it('a restart keeps the settings that were changed online, before the failure and after it', async () => {
+  const open = (config: Partial<Config>) => StorageNode.open({ config })
+  const addresses = { 'server.addr': '127.0.0.1:0', 'embedded-pd.addr': '127.0.0.1:0', 'server.status-addr': '' }
+  await using failed = await open({
+    ...addresses,
+    'storage.engine': 'memory',
+    'storage.data-dir': temporaryDirectory(),
+  })
+  await failed.changeConfig({ 'raftstore.raft-log-gc-count-limit': 1234 })
+
+  const clock = simulatedClock()
+  const { signal } = new AbortController()
+  const restarting = restartWhenSpaceIsFree(failed, open, { clock, logger: silentLogger(), signal })
+  await failed.changeConfig({ 'storage.reserve-space': '2MiB' })
+  await clock.advance(2000)
+
+  await using restarted = await restarting
+  expect(restarted.config['raftstore.raft-log-gc-count-limit']).toBe(1234)
+  expect(restarted.config['storage.reserve-space']).toBe(MiB(2))
+})
 
 it.skipIf(whyNoMount())(
   'a node that has hit ENOSPC restarts by itself when there is space',
