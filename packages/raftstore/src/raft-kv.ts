@@ -184,7 +184,8 @@ export class RaftKv implements Kv {
       })
       this.#lastDelayedWrite = delayed
       await previous
-      while (this.#diskSpace.mustReclaimBefore(kind)) await this.#diskSpace.reclaim()
+      // Only once: entries from other leaders do not wait, and can make the next reclaim due before this one ends.
+      if (this.#diskSpace.mustReclaimBefore(kind)) await this.#diskSpace.reclaim()
       if (this.#lastDelayedWrite === delayed) this.#lastDelayedWrite = undefined
       resumeNext()
     }

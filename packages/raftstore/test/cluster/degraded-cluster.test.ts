@@ -1,9 +1,19 @@
 // @module-tag slow
-import { GiB, KiB, type Modify, type RegionId, StoreDiskFullError, type StoreId, sleep } from '@stratakv/core'
+import {
+  GiB,
+  KiB,
+  type Modify,
+  type RegionId,
+  StoreDiskFullError,
+  type StoreId,
+  silentLogger,
+  sleep,
+} from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { ApplyLag } from '../../src/replica/apply-lag.ts'
 import { transferWhenReady } from '../../src/store/leader-eviction.ts'
 import type { StoreLogGcOptions } from '../../src/store/log-gc-driver.ts'
+import { DiskMonitor } from '../../src/worker/disk-monitor.ts'
 import { anyStoreOptions } from '../store-fixture.ts'
 import { electionMs, Scenario, text } from './scenario.ts'
 import { reserveBytes } from './simulated-cluster.ts'
@@ -222,6 +232,55 @@ it('a write does not overtake one that waits for disk space to be reclaimed', as
   await s.run()
   expect(await s.on(1).engines.engine.get('write', text('zk'))).toBeUndefined()
   await s.end()
+})
+
+describe('a write that waits for disk space to be reclaimed', () => {
+  const commit: Modify = { type: 'put', cf: 'write', key: text('k'), value: text('v') }
+
+  it('waits for no further compaction after the time limit', async () => {
+    const s = await start()
+    const { store, kv, diskSpace, engines } = s.on(1)
+    const { engine } = engines
+    const compactionMs = 3000
+    let compactionCount = 0
+    engine.compactRange = () => {
+      compactionCount++
+      return sleep(s.cluster.clock, compactionMs)
+    }
+    const measure = async () => ({ capacityBytes: GiB(1), availableBytes: reserveBytes - 1 })
+    const monitor = new DiskMonitor(
+      { store, engine, diskSpaceGuard: diskSpace, logger: silentLogger(), diskSpace: measure },
+      0,
+    )
+    await fillDisk(s, 1)
+    // It leaves a range to compact in each of three column families.
+    await remove(s, 'a')
+    await s.run(100)
+
+    diskSpace.recordWrite(reserveBytes / 10)
+    await s.cluster.clock.settle(kv.write({ regionId: 1 }, [commit]), 10 * compactionMs)
+    expect(compactionCount).toBe(1)
+    await monitor.close()
+    await s.end()
+  })
+
+  it('goes on even if entries from other leaders make the next reclaim due', async () => {
+    const s = await start()
+    const { diskSpace, kv } = s.on(1)
+    let reclaimCount = 0
+    diskSpace.setReclaimer(async () => {
+      await sleep(s.cluster.clock, 100)
+      diskSpace.recordWrite(reserveBytes / 10)
+      diskSpace.report(0.7 * reserveBytes)
+      reclaimCount++
+    })
+    diskSpace.report(reserveBytes - 1)
+    diskSpace.recordWrite(reserveBytes / 10)
+
+    await s.cluster.clock.settle(kv.write({ regionId: 1 }, [commit]), electionMs)
+    expect(reclaimCount).toBe(1)
+    await s.end()
+  })
 })
 
 it('a follower is current again after an unsafe recovery has shortened the log', () => {
