@@ -115,6 +115,19 @@ it.each<Partial<StoreStats>>([{ failureCode: 'ENGINE_CORRUPTION' }, { lostDirect
   },
 )
 
+it.each([
+  ['kv', 'its regions have a quorum without it', 3, [], 'Stop the node'],
+  ['kv', 'another store is down', 3, [2], 'Do not stop it'],
+  ['kv', 'it is the only store', 1, [], 'Do not stop it'],
+  ['pd', 'it has the only PD member', 3, [], 'Do not stop it'],
+])('advises on a running store that has lost %s/ while %s', async (lostDirectory, _, storeCount, silent, advice) => {
+  const it = await cluster(storeCount)
+  it.stats[1] = { lostDirectory }
+  it.silent = silent
+  await it.pass(30)
+  expect(it.problem('disk-faulty').advice.text).toContain(advice)
+})
+
 it.each<[string, Partial<StoreStats>, number]>([
   ['disk-full', { availableBytes: 0 }, 0],
   ['disk-low', { availableBytes: 2 ** 30 }, 0],
