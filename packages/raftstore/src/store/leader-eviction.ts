@@ -49,15 +49,25 @@ export async function evictLeaders(
   const startedAt = clock.now()
   const committed = new Map<Replica, LogIndex>()
   const selected = () => [...replicas.values()].filter(({ regionId }) => regionIds?.has(regionId) ?? true)
-  while (transferAll(selected(), committed, clock.now()) && clock.now() < startedAt + timeoutMs)
+  while (
+    transferAll(selected(), committed, clock.now(), regionIds !== undefined) &&
+    clock.now() < startedAt + timeoutMs
+  )
     await sleep(clock, nextPollIntervalMs(clock.now() - startedAt))
 }
 
 /**
  * Starts the transfers. Returns true if this store still leads a region that has a connected voter.
  * @param committed each leader's commit index when it was first seen; filled by this function
+ * @param picksNextPeer prefers the peer after this one in the region's list. The target may have to give up the region
+ * too, and two such stores must not pass it back and forth
  */
-function transferAll(replicas: readonly Replica[], committed: Map<Replica, LogIndex>, now: Instant): boolean {
+function transferAll(
+  replicas: readonly Replica[],
+  committed: Map<Replica, LogIndex>,
+  now: Instant,
+  picksNextPeer: boolean,
+): boolean {
   let hasRemaining = false
   let roundRobinIndex = 0
   for (const replica of replicas) {
@@ -76,8 +86,9 @@ function transferAll(replicas: readonly Replica[], committed: Map<Replica, LogIn
       for (const id of voters) replica.hibernation.wakeUpPeer(id)
       continue
     }
+    const turn = picksNextPeer ? replica.region.peers.findIndex(({ id }) => id === replica.meta.id) : roundRobinIndex++
     // A failed transfer is retried by the next call.
-    replica.transferLeader(pickTransferee(replica, ready, now, roundRobinIndex++)).catch(() => {})
+    replica.transferLeader(pickTransferee(replica, ready, now, turn)).catch(() => {})
   }
   return hasRemaining
 }

@@ -218,6 +218,21 @@ it('a leader whose store applies far too slowly passes the leadership on', async
   await s.end()
 })
 
+it('a region that two stores keep giving up reaches the third', async () => {
+  const s = await start()
+  // Until then, the peer that has been up the longest is preferred.
+  await s.run(10_000)
+  const leaders = new Set<StoreId>()
+  for (let count = 0; count < 3; count++) {
+    const { id, store } = s.cluster.leaderOf(1)!.store
+    leaders.add(id)
+    await s.cluster.clock.settle(store.evictLeaders(1000, new Set([1])), electionMs)
+    await s.run()
+  }
+  expect([...leaders].sort()).toEqual([1, 2, 3])
+  await s.end()
+})
+
 it('a write does not overtake one that waits for disk space to be reclaimed', async () => {
   const s = await start()
   const { diskSpace, kv } = s.on(1)
