@@ -20,8 +20,8 @@ const maxAttemptCount = 120
 
 /**
  * Deletes a keyspace for good: disables it, aborts its transactions, archives it, deletes its keys, and makes it a
- * tombstone. It starts from any state, so repeating it resumes it, and PD reports it as unfinished meanwhile. The name and the ID are never reused. It leaves the
- * grants of access control alone.
+ * tombstone. It starts from any state, so repeating it resumes it, and PD reports it as unfinished meanwhile. The name
+ * and the ID are never reused. It leaves the grants of access control alone.
  *
  * @throws InvalidArgumentError, ADMIN_DELETION_INCOMPLETE if a region is unavailable, or an error of the client
  */

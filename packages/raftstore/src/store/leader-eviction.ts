@@ -37,9 +37,10 @@ export async function transferWhenReady(replica: Replica, id: PeerId, clock: Clo
 }
 
 /**
- * Transfers the leadership of `regionIds`, or of every region that this store leads, to a voter on another store. Resolves when no
- * transferable region is left, or after `timeoutMs`. Without this, those regions have no leader for an election timeout
- * after the store shuts down. A region whose other voters are down, or do not catch up in time, keeps its leader.
+ * Transfers the leadership of `regionIds`, or of every region that this store leads, to a voter on another store.
+ * Resolves when no transferable region is left, or after `timeoutMs`. Without this, those regions have no leader for an
+ * election timeout after the store shuts down. A region whose other voters are down, or do not catch up in time, keeps its
+ * leader.
  */
 export async function evictLeaders(
   { replicas, clock }: { readonly replicas: ReplicaTable; readonly clock: Clock },

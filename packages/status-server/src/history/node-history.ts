@@ -9,7 +9,6 @@ export interface StoreSample {
   readonly leaderCount: number
   /** All sizes are 0 when the disk space is not known. */
   readonly diskSpace: DiskSpace
-  /** True while flow control throttles writes. */
 }
 
 /** Resource usage of the node's process. */
