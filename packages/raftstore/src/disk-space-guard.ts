@@ -67,6 +67,8 @@ export class DiskSpaceGuard {
   #engineBytes = 0
   /** The free space before the store first wrote into its reserve. */
   #baselineBytes = 0
+  /** `#engineBytes` at that time. */
+  #baselineEngineBytes = 0
   /** Upper bound on the space that has been written since then. */
   #writtenBytes = 0
   /** The part of `#writtenBytes` since the start of the last reclaim that has finished. */
@@ -90,7 +92,10 @@ export class DiskSpaceGuard {
   recordWrite(sizeBytes: number): void {
     const bytes = sizeBytes * this.#writeAmplification
     if (this.isLow) {
-      if (this.#writtenBytes === 0) this.#baselineBytes = this.#availableBytes
+      if (this.#writtenBytes === 0) {
+        this.#baselineBytes = this.#availableBytes
+        this.#baselineEngineBytes = this.#engineBytes
+      }
       this.#writtenBytes += bytes
       this.#unreclaimedBytes += bytes
     }
@@ -105,7 +110,8 @@ export class DiskSpaceGuard {
   report(availableBytes: number, engineBytes = 0): void {
     this.#availableBytes = availableBytes
     this.#engineBytes = engineBytes
-    if (!this.isLow || availableBytes >= this.#baselineBytes) this.renewReserve()
+    const isRestored = availableBytes - engineBytes >= this.#baselineBytes - this.#baselineEngineBytes
+    if (!this.isLow || isRestored) this.renewReserve()
     if (!this.#needsReclaim) this.#wakeWaiters()
   }
 
@@ -134,7 +140,7 @@ export class DiskSpaceGuard {
 
   get usage(): DiskUsage {
     if (!this.isLow) return 'normal'
-    return this.#hasUsed(1 / 2) ? 'already-full' : 'almost-full'
+    return this.#hasUsed(1 / 2) || this.#hasOutgrownCompaction ? 'already-full' : 'almost-full'
   }
 
   /** False if the store must drop the entries that leaders send it. */
@@ -192,6 +198,14 @@ export class DiskSpaceGuard {
 
   #hasUsed(fraction: number): boolean {
     return this.#availableBytes < this.#untouchableBytes || this.#usedBytes > fraction * this.#spendableBytes
+  }
+
+  /**
+   * What deletions add to the engine's files takes space twice, because compacting it needs room for a copy. So it may
+   * take a third of the reserve. The last third is for the markers that have not been flushed yet.
+   */
+  get #hasOutgrownCompaction(): boolean {
+    return Math.min(this.#writtenBytes, this.#engineBytes - this.#baselineEngineBytes) > this.#spendableBytes / 3
   }
 
   get #needsReclaim(): boolean {

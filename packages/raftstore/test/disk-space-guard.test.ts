@@ -65,6 +65,17 @@ it('deletions stop at half of the reserve, and entries from leaders at three qua
   expect(guard.usage, 'after the extra copies are gone').toBe('almost-full')
 })
 
+it("deletions stop when the engine's files have grown by a third of the reserve, even if the log has shrunk as much", () => {
+  const guard = new DiskSpaceGuard({ reserveBytes: 1000 })
+  guard.report(5999, 5000)
+  guard.recordWrite(400)
+  guard.report(5999, 5300)
+  expect(guard.usage).toBe('almost-full')
+
+  guard.report(5999, 5400)
+  expect([guard.usage, guard.acceptsEntries]).toEqual(['already-full', true])
+})
+
 it('deletions get half of what another program has left of the reserve', () => {
   const guard = guardWith(900)
   guard.report(100)
