@@ -59,13 +59,20 @@ export class SimulatedServers {
   }
 }
 
+/** A paused process gets only the requests that fit into its socket buffers, not those of the whole pause. */
+const maxWaitingCalls = 2048
+
 function bindToProcess(binding: MethodBinding, process: ProcessClock): MethodBinding {
   if (binding.style === 'stream') return binding
   const { handle } = binding
+  let waitingCount = 0
   return {
     ...binding,
     async handle(request, call) {
+      if (waitingCount >= maxWaitingCalls) throw unavailable('the server does not respond to keepalive pings')
+      waitingCount++
       await process.waitUntilRunning()
+      waitingCount--
       const response = await handle(request, call)
       await process.waitUntilRunning()
       return response
