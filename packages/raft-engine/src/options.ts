@@ -39,7 +39,10 @@ export interface RaftEngineOptions {
   readonly formatVersion?: FormatVersion
   /** File size at which the log rotates to a new file. Default 128 MiB, at most 2 GiB. */
   readonly targetFileSize?: number
-  /** Append queue size above which `purge` removes old files. Default 10 GiB, at least `targetFileSize`. */
+  /**
+   * Log size above which `purge` removes old files. The rewrite queue counts with at most half of it; TiKV does not count
+   * it. Default 10 GiB, at least `targetFileSize`.
+   */
   readonly purgeThreshold?: number
   /**
    * Append queue size above which `purge` removes the old files that it can free without forced log compaction,

@@ -98,6 +98,7 @@ export class Purger {
     else if (this.#deps.append.usedBytes > this.#options.earlyPurgeThreshold)
       await this.#purgeAppendQueue(undefined, purgeWatermarks)
     else await this.#purgeSteadily()
+    await this.#deps.recycled?.makeRoom(this.#deps.append.fileCount, this.#deps.rewrite.usedBytes)
     this.#forceCompactForMemoryLimit(regionsToCompact)
     metrics.observePurge(clock.now() - started)
     metrics.setEntryCount('append', this.#deps.counts.live('append'))
@@ -115,9 +116,12 @@ export class Purger {
     )
   }
 
+  /** Unlike in the Rust crate, the rewrite queue counts too. It leaves the append queue at least half of the threshold. */
   #needsAppendQueuePurge(): boolean {
-    const { append } = this.#deps
-    return append.fileCount > 1 && append.sizeBytes > this.#options.purgeThreshold
+    const { append, rewrite } = this.#deps
+    const { purgeThreshold } = this.#options
+    const rewriteBytes = Math.min(rewrite.usedBytes, purgeThreshold / 2)
+    return append.fileCount > 1 && append.sizeBytes + rewriteBytes > purgeThreshold
   }
 
   #isIdle(): boolean {

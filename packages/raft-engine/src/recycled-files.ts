@@ -81,6 +81,17 @@ export class RecycledFiles {
     this.#metrics.setRecycledCount(this.#pool.length)
   }
 
+  /**
+   * Gives up as much of the capacity as the rewrite queue takes. Must not run concurrently with `recycle`.
+   * @param inUseCount number of append files in use
+   */
+  async makeRoom(inUseCount: number, rewriteBytes: number): Promise<void> {
+    const keepCount = Math.max(0, this.capacity - inUseCount - Math.floor(rewriteBytes / this.#options.targetFileSize))
+    if (keepCount >= this.#pool.length) return
+    const kept = this.#pool.slice(this.#pool.length - keepCount)
+    await this.trim(kept.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0))
+  }
+
   async #removePending(): Promise<void> {
     while (this.#pendingRemoval.length > 0) {
       await removeDurably(this.#fileSystem, this.#pendingRemoval[0]!)

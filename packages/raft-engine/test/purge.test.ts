@@ -61,6 +61,18 @@ async function run(
   return used
 }
 
+it('a large rewrite queue takes its space from the append queue and the recycled files', async () => {
+  const disk = newDisk()
+  const engine = await open(disk, { targetFileSize: KiB(8), purgeThreshold: KiB(128) })
+  const busy = Array.from({ length: 20 }, (_, index) => new Region(index + 1))
+  await run(engine, disk, busy, 150)
+
+  for (let id = 100; id < 200; id++) await engine.write(new Region(id).next(KiB(1), 5), { sync: false })
+  const used = await run(engine, disk, busy, 400)
+  expect(Math.max(...used.slice(200))).toBeLessThan(2 * KiB(128))
+  await engine.close()
+})
+
 describe('a region that stops compacting', () => {
   for (const [name, options] of [
     ['with recycling', {}],
