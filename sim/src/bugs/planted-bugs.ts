@@ -421,7 +421,7 @@ export const plantedBugs: readonly PlantedBug[] = [
       { find: 'return this.#statuses.get(id)?.isBehind === true', replacement: 'return false' },
       {
         file: 'raftstore/src/store/apply-backlog.ts',
-        find: 'return this.#catchingUp.length > 0',
+        find: 'if (this.hasCaughtUp()) return false',
         replacement: 'return false',
       },
       {
