@@ -54,7 +54,11 @@ export interface RaftEngineOptions {
    * `targetFileSize`, and at most 16 MiB. (TiKV has no such upper limit.)
    */
   readonly purgeRewriteThreshold?: number
-  /** Garbage ratio of the rewrite queue, from 0 to 1, above which `purge` may rewrite that queue. Default 0.6. */
+  /**
+   * Share of obsolete entries in the rewrite queue, from 0 to 1, above which `purge` may rewrite that queue. Unlike in
+   * TiKV, any share is enough once the queue takes half of `purgeThreshold` and has grown by half since its last rewrite.
+   * Default 0.6.
+   */
   readonly purgeRewriteGarbageRatio?: number
   /**
    * Memory limit for the memtables. When it is exceeded, `purge` also returns the regions with the longest logs for log

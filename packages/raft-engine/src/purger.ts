@@ -48,6 +48,8 @@ const idleAfterMs = 20_000
 const maxIdleGrowthBytes = MiB(1)
 /** A log is purged regardless of `purgeThreshold`, unless it is smaller than this. */
 const minPurgeBytes = MiB(16)
+/** A large rewrite queue is rewritten when it has grown by this factor, whatever its garbage ratio. */
+const maxRewriteGrowth = 1.5
 /**
  * Interval at which a growing log is purged. Raft log GC truncates even a quiet region's log within about 20 seconds, so
  * hardly anything is left to rewrite in a file that was closed an interval ago.
@@ -60,6 +62,8 @@ export class Purger {
   readonly #options: SanitizedOptions
   #forceCompactCounts: ReadonlyMap<RegionId, number> = new Map()
   #running: Promise<RegionId[]> | undefined
+  /** The size of the rewrite queue after it was last rewritten. */
+  #rewrittenBytes = 0
   /** The end of the append queue when it was last seen growing fast. */
   #lastGrowth: { readonly at: Instant; readonly seq: number; readonly offset: number } | undefined
   /** The end of the append queue after the last steady purge. */
@@ -110,10 +114,11 @@ export class Purger {
 
   #needsRewriteQueuePurge(): boolean {
     const { rewrite, counts } = this.#deps
-    return (
-      (rewrite.fileCount > 1 ? rewrite.sizeBytes : rewrite.usedBytes) > this.#options.purgeRewriteThreshold &&
-      counts.garbageRatio > this.#options.purgeRewriteGarbageRatio
-    )
+    const { purgeThreshold, purgeRewriteThreshold, purgeRewriteGarbageRatio } = this.#options
+    if ((rewrite.fileCount > 1 ? rewrite.sizeBytes : rewrite.usedBytes) <= purgeRewriteThreshold) return false
+    // The ratio counts entries, so many small live ones hide any amount of large obsolete ones.
+    const hasGrown = rewrite.usedBytes > Math.max(purgeThreshold / 2, maxRewriteGrowth * this.#rewrittenBytes)
+    return counts.garbageRatio > (hasGrown ? 0 : purgeRewriteGarbageRatio)
   }
 
   /** Unlike in the Rust crate, the rewrite queue counts too. It leaves the append queue at least half of the threshold. */
@@ -177,7 +182,9 @@ export class Purger {
 
   /** Rewrites all live data of the rewrite queue to new files at its end, and purges the old files. */
   async #purgeRewriteQueue(regionsToCompact: Set<RegionId>): Promise<void> {
-    const { rewrite, rewriter, regions, counts } = this.#deps
+    const { append, rewrite, rewriter, recycled, regions, counts } = this.#deps
+    // The live data is on disk twice until the old files are purged.
+    await recycled?.makeRoom(append.fileCount, 2 * rewrite.usedBytes)
     await rewrite.rotate()
     const lastOldSeq = rewrite.active.seq - 1
     const regionsToRewrite = [...regions.all()].filter(({ mayHaveRewrites }) => mayHaveRewrites)
@@ -187,6 +194,7 @@ export class Purger {
     await rewriter.sync()
     await this.#purgeTo(rewrite, lastOldSeq + 1)
     if (rewrite.firstSeq > lastOldSeq) counts.resetGarbage()
+    this.#rewrittenBytes = rewrite.usedBytes
   }
 
   /**

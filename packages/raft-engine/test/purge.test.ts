@@ -73,6 +73,24 @@ it('a large rewrite queue takes its space from the append queue and the recycled
   await engine.close()
 })
 
+it('many small live entries do not hide large obsolete ones in the rewrite queue', async () => {
+  const disk = newDisk()
+  const engine = await open(disk, { targetFileSize: KiB(8), purgeThreshold: KiB(128) })
+  for (let id = 100; id < 500; id++) await engine.write(new Region(id).next(8, 5), { sync: false })
+
+  // Each of these regions is removed after its only entry has been rewritten.
+  const used: number[] = []
+  for (let id = 1000; id < 1200; id++) {
+    await engine.write(new Region(id).next(KiB(2), 5), { sync: false })
+    if (id >= 1020) await engine.write([{ type: 'clean', regionId: id - 20 }], { sync: false })
+    await engine.write([...new Region(1).next(KiB(8), 0), { type: 'clean', regionId: 1 }], { sync: false })
+    await engine.purge()
+    used.push(await diskBytes(disk))
+  }
+  expect(Math.max(...used)).toBeLessThan(2 * KiB(128))
+  await engine.close()
+})
+
 describe('a region that stops compacting', () => {
   for (const [name, options] of [
     ['with recycling', {}],
