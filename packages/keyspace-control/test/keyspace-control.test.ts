@@ -49,7 +49,9 @@ it('bounds the number of labels', async () => {
   const { node, report } = await open()
   await using client = node.store.createClient({ keyspace: '*' })
   for (let id = 10; id < 120; id++) await client.raw.get(Uint8Array.of(0x72, 0, 0, id, 0))
-  expect(await report('(other)')).toMatchObject({ requests: 10 })
+  // The numbers of requests vary, because one that meets the first splits is retried.
+  const reports = await Promise.all(['(109)', '(110)', '(other)'].map(report))
+  expect(reports.map((each) => each?.name)).toEqual(['(109)', undefined, '(other)'])
 })
 
 it('stops a tenant at its size quota, lets it read and delete, and leaves the others alone', async () => {
