@@ -47,11 +47,11 @@ it('counts the requests and bytes of each keyspace, and of TiDB', async () => {
 
 it('bounds the number of labels', async () => {
   const { node, report } = await open()
+  // A request that meets one of the first splits is retried, and counts twice.
+  await expect.poll(() => node.store.regions.length).toBeGreaterThan(5)
   await using client = node.store.createClient({ keyspace: '*' })
   for (let id = 10; id < 120; id++) await client.raw.get(Uint8Array.of(0x72, 0, 0, id, 0))
-  // The numbers of requests vary, because one that meets the first splits is retried.
-  const reports = await Promise.all(['(109)', '(110)', '(other)'].map(report))
-  expect(reports.map((each) => each?.name)).toEqual(['(109)', undefined, '(other)'])
+  expect(await report('(other)')).toMatchObject({ requests: 10 })
 })
 
 it('stops a tenant at its size quota, lets it read and delete, and leaves the others alone', async () => {
