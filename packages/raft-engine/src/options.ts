@@ -56,8 +56,8 @@ export interface RaftEngineOptions {
   readonly purgeRewriteThreshold?: number
   /**
    * Share of obsolete entries in the rewrite queue, from 0 to 1, above which `purge` may rewrite that queue. Unlike in
-   * TiKV, any share is enough once the queue takes half of `purgeThreshold` and has grown by half since its last rewrite.
-   * Default 0.6.
+   * TiKV, any share is enough once the queue takes half of `purgeThreshold` and has grown by half since its last rewrite,
+   * if the disk has room for two copies of it. Default 0.6.
    */
   readonly purgeRewriteGarbageRatio?: number
   /**

@@ -188,6 +188,11 @@ export class PipeLog {
     this.#deps.metrics.setFileCount(this.queue, this.#files.length)
   }
 
+  /** True if the disk of the active file has this much free space. */
+  async hasRoomFor(bytes: number): Promise<boolean> {
+    return (await this.#deps.fileSystem.diskSpace(this.active.directory)).availableBytes >= bytes
+  }
+
   /** Truncates the active file to its last batch, syncs it and closes all files. */
   async close(): Promise<void> {
     try {

@@ -96,7 +96,7 @@ export class Purger {
     poison.check()
     const started = clock.now()
     const regionsToCompact = new Set<RegionId>()
-    if (this.#needsRewriteQueuePurge()) await this.#purgeRewriteQueue(regionsToCompact)
+    if (await this.#needsRewriteQueuePurge()) await this.#purgeRewriteQueue(regionsToCompact)
     if (this.#isIdle()) await this.#purgeIdleLog(regionsToCompact)
     else if (this.#needsAppendQueuePurge()) await this.#purgeAppendQueue(regionsToCompact, purgeWatermarks)
     else if (this.#deps.append.usedBytes > this.#options.earlyPurgeThreshold)
@@ -112,13 +112,15 @@ export class Purger {
     return [...regionsToCompact].filter((regionId) => this.#deps.regions.get(regionId) !== undefined)
   }
 
-  #needsRewriteQueuePurge(): boolean {
+  async #needsRewriteQueuePurge(): Promise<boolean> {
     const { rewrite, counts } = this.#deps
     const { purgeThreshold, purgeRewriteThreshold, purgeRewriteGarbageRatio } = this.#options
     if ((rewrite.fileCount > 1 ? rewrite.sizeBytes : rewrite.usedBytes) <= purgeRewriteThreshold) return false
+    if (counts.garbageRatio > purgeRewriteGarbageRatio) return true
     // The ratio counts entries, so many small live ones hide any amount of large obsolete ones.
     const hasGrown = rewrite.usedBytes > Math.max(purgeThreshold / 2, maxRewriteGrowth * this.#rewrittenBytes)
-    return counts.garbageRatio > (hasGrown ? 0 : purgeRewriteGarbageRatio)
+    // The copy may be as large as the queue, and writes continue meanwhile. A copy that fails keeps the space it took.
+    return hasGrown && counts.garbageRatio > 0 && (await rewrite.hasRoomFor(2 * rewrite.usedBytes))
   }
 
   /** Unlike in the Rust crate, the rewrite queue counts too. It leaves the append queue at least half of the threshold. */

@@ -91,6 +91,24 @@ it('many small live entries do not hide large obsolete ones in the rewrite queue
   await engine.close()
 })
 
+it('a rewrite queue that is mostly live is not rewritten on a disk without room for the copy', async () => {
+  const disk = createMemoryDisk({ random: seededRandom(1) }, { capacityBytes: MiB(2) })
+  const options = { targetFileSize: KiB(8), enableLogRecycle: false }
+  const busy = Array.from({ length: 20 }, (_, index) => new Region(index + 1))
+  const first = await open(disk, options)
+  for (let id = 100; id < 200; id++) await first.write(new Region(id).next(KiB(1), 5), { sync: false })
+  await run(first, disk, busy, 150)
+  await first.write([{ type: 'clean', regionId: 100 }], { sync: true })
+  await first.close()
+
+  const engine = await open(disk, options)
+  const other = await disk.open('/other', 'create')
+  await other.writeAt([new Uint8Array((await disk.diskSpace('/log')).availableBytes - KiB(80))], 0)
+  await other.close()
+  await expect(run(engine, disk, busy, 150)).resolves.toHaveLength(150)
+  await engine.close()
+})
+
 describe('a region that stops compacting', () => {
   for (const [name, options] of [
     ['with recycling', {}],
