@@ -126,8 +126,9 @@ export class Purger {
   /** Unlike in the Rust crate, the rewrite queue counts too. It leaves the append queue at least half of the threshold. */
   #needsAppendQueuePurge(): boolean {
     const { append, rewrite } = this.#deps
-    const { purgeThreshold } = this.#options
-    const rewriteBytes = Math.min(rewrite.usedBytes, purgeThreshold / 2)
+    const { purgeThreshold, targetFileSize } = this.#options
+    // Only whole files count, as in the append queue. Otherwise a file header would cost that queue a file.
+    const rewriteBytes = Math.min(rewrite.usedBytes - (rewrite.usedBytes % targetFileSize), purgeThreshold / 2)
     return append.fileCount > 1 && append.sizeBytes + rewriteBytes > purgeThreshold
   }
 

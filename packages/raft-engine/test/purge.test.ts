@@ -73,6 +73,21 @@ it('a large rewrite queue takes its space from the append queue and the recycled
   await engine.close()
 })
 
+it('an empty rewrite queue leaves the whole threshold to the append queue', async () => {
+  const disk = newDisk()
+  const engine = await open(disk, { enableLogRecycle: false })
+  const region = new Region(1)
+  let maxFileCount = 0
+  for (let round = 0; round < 40; round++) {
+    await engine.write(region.next(KiB(4), 0), { sync: false })
+    await engine.purge()
+    const files = await disk.list('/log')
+    maxFileCount = Math.max(maxFileCount, files.filter(({ name }) => name.endsWith('.raftlog')).length)
+  }
+  expect(maxFileCount).toBe(128 / 16)
+  await engine.close()
+})
+
 it('many small live entries do not hide large obsolete ones in the rewrite queue', async () => {
   const disk = newDisk()
   const engine = await open(disk, { targetFileSize: KiB(8), purgeThreshold: KiB(128) })
