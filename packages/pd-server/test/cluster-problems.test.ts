@@ -159,6 +159,18 @@ it.each<[string, Partial<StoreStats>, number]>([
   expect(it.types()).toEqual([])
 })
 
+it.each([
+  [['store-busy'], [true, true, false]],
+  [[], [true, false, false]],
+])('reports %j for a store whose heartbeats keep saying %j', async (types, pattern) => {
+  const it = await cluster()
+  for (const isBusy of [...pattern, ...pattern, ...pattern, ...pattern, true]) {
+    it.stats[2] = { isBusy }
+    await it.pass(10)
+  }
+  expect(it.types()).toEqual(types)
+})
+
 it('reports a replica that stays pending, but not while its store has just returned', async () => {
   const it = await cluster()
   it.region = { pendingPeers: [it.peers[2]!] }

@@ -17,6 +17,9 @@ const symptoms = {
   skewed: (stats: StoreStats, unixMs: number) => Math.abs((stats.unixMs ?? unixMs) - unixMs) > maxClockSkewMs,
 }
 
+/** Older history does not count, so that a store is not reported long after it has recovered. */
+const maxBusyMs = 60_000
+
 type Symptom = keyof typeof symptoms
 
 interface StoreHistory {
@@ -25,6 +28,8 @@ interface StoreHistory {
   readonly upSinceMs: number
   readonly lastSeenMs: number
   readonly symptomSinceMs: ReadonlyMap<string, number>
+  /** The time that the store has been busy, less the time that it has not, from 0 to `maxBusyMs`. */
+  readonly busyMs: number
 }
 
 /**
@@ -42,11 +47,14 @@ export class HealthHistory {
     const hasStayedUp = isStoreReachable(before, nowMs) && before.stats?.startTimestamp === stats.startTimestamp
     const continued = hasStayedUp ? known : undefined
     const present = Object.entries(symptoms).filter(([, isPresent]) => isPresent(stats, unixMs))
+    const elapsedMs = nowMs - (continued?.lastSeenMs ?? nowMs)
+    const busyMs = (continued?.busyMs ?? 0) + (continued?.symptomSinceMs.has('busy') ? elapsedMs : -elapsedMs)
 
     this.#stores.set(stats.storeId, {
       firstSeenMs: known?.firstSeenMs ?? nowMs,
       upSinceMs: continued?.upSinceMs ?? nowMs,
       lastSeenMs: nowMs,
+      busyMs: Math.min(Math.max(0, busyMs), maxBusyMs),
       symptomSinceMs: new Map(present.map(([name]) => [name, continued?.symptomSinceMs.get(name) ?? nowMs])),
     })
   }
@@ -79,6 +87,12 @@ export class HealthHistory {
   durationMs(id: StoreId, symptom: Symptom): number {
     const store = this.#stores.get(id)
     return store === undefined ? 0 : store.lastSeenMs - (store.symptomSinceMs.get(symptom) ?? store.lastSeenMs)
+  }
+
+  /** For a store that is busy now, how much longer it has recently been busy than not. A backlog can come and go. */
+  busyMs(id: StoreId): number {
+    const store = this.#stores.get(id)
+    return store?.symptomSinceMs.has('busy') ? store.busyMs : 0
   }
 
   /** The regions whose peer has been pending or down since `sinceMs` although its store was up, by that store. */

@@ -62,7 +62,7 @@ const storeChecks: readonly StoreCheck[] = [
   },
   {
     type: 'store-busy',
-    isAffected: ({ storeId }, { pd }) => pd.health.durationMs(storeId, 'busy') >= lastingMs,
+    isAffected: ({ storeId }, { pd }) => pd.health.busyMs(storeId) >= lastingMs,
     message: 'Requests wait, because the event loop is blocked, the disk stalls, or there is a backlog to apply',
     advice: "Look at the store's CPU profile and slow log in the dashboard, and at other processes on its machine.",
   },
