@@ -71,3 +71,8 @@ export function backlogMs({ running, disk }: StoreMachine, regionId?: number): n
     .reduce((sum, { log, progress }) => sum + log.bytesBetween(progress.applied.index, log.lastIndex()), 0)
   return (1000 * bytes) / disk.behavior.engineBytesPerSecond
 }
+
+export function hasUnappliedCommits({ running }: StoreMachine): boolean {
+  const replicas = running === undefined ? [] : [...internalsOf(running.node.store).raftStore.replicas.values()]
+  return replicas.some(({ node, progress }) => node.status.committed > progress.applied.index)
+}

@@ -2,6 +2,7 @@ import { randomBelow, type SeededRandom } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import { healthyDisk } from '../world/machine-disk.ts'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
+import { hasUnappliedCommits } from './bounds.ts'
 import type { ClusterNode } from './nodes.ts'
 import { loadBytesPerSecond } from './overwrites.ts'
 import { reserveBytes } from './settings.ts'
@@ -18,12 +19,16 @@ export interface FaultContext {
 export interface LastingFault {
   /** For each list, the health report must have a problem of one of these types that names the victim. */
   readonly expectedProblems: readonly (readonly string[])[]
+  /** Called regularly while the fault lasts. True as long as it has had no effect, so that there is nothing to report. */
+  isLatent?(): boolean
   /** Called regularly while the fault lasts. Returns a violation. */
   check?(): Promise<string | undefined>
   end(): void | Promise<void>
 }
 
 const occupiedPath = '/another-program'
+/** A slow engine has an effect once entries wait for it at this many checks in a row. */
+const minDelayedChecks = 3
 
 export const lastingFaults: Readonly<Record<string, (context: FaultContext) => LastingFault | Promise<LastingFault>>> =
   {
@@ -86,8 +91,14 @@ export const lastingFaults: Readonly<Record<string, (context: FaultContext) => L
 
     'slow apply'({ victim: { store }, random }) {
       store.disk.behavior.engineBytesPerSecond = loadBytesPerSecond / pick(random, [8, 32])
+      let delayedChecks = 0
       return {
         expectedProblems: [['store-busy', 'replica-lagging']],
+        // The write-back buffer merges overwrites, so a store without the busiest region may keep up.
+        isLatent() {
+          if (delayedChecks < minDelayedChecks) delayedChecks = hasUnappliedCommits(store) ? delayedChecks + 1 : 0
+          return delayedChecks < minDelayedChecks
+        },
         end: () => void Object.assign(store.disk.behavior, healthyDisk),
       }
     },

@@ -146,7 +146,8 @@ class LastingRun {
     let namedAt = startedAt
     this.#checkFault = async () => {
       const problems = this.#problems()
-      if (problems !== undefined && isNamed(fault, victim, problems, cluster)) namedAt = cluster.clock.now()
+      if (fault.isLatent?.() || (problems !== undefined && isNamed(fault, victim, problems, cluster)))
+        namedAt = cluster.clock.now()
       if (problems?.some(({ type }) => type === 'quorum-lost')) return `a false alarm: ${describeProblems(problems)}`
       if (cluster.clock.now() - namedAt <= maxDetectionMs) return fault.check?.()
       return `the health report does not name "${name}" on ${victim.store.host}: ${describeProblems(problems)}`
