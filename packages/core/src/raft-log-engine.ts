@@ -110,8 +110,10 @@ export interface RaftLogEngine extends MemoryReporter {
    * Reclaims disk space that no region needs any more. Call it periodically (every 10 s in TiKV). Resolves to the
    * regions that should compact their logs because their old entries prevent a lot of space from being reclaimed. If a
    * purge is already running, resolves immediately to an empty list.
+   *
+   * @param options with `isSpaceShort`, an engine that puts off this work until its files reach some size does it now
    */
-  purge(): Promise<RegionId[]>
+  purge(options?: { readonly isSpaceShort?: boolean }): Promise<RegionId[]>
   /** Approximate size of all logs on disk, in bytes. */
   usedBytes(): number
   /** Waits for in-flight calls and makes all writes durable. Idempotent. */

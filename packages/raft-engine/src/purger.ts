@@ -78,9 +78,9 @@ export class Purger {
    * Purges old files and returns the regions that should compact their logs. If a purge is already running, returns an
    * empty list.
    */
-  purge(): Promise<RegionId[]> {
+  purge(isSpaceShort: boolean): Promise<RegionId[]> {
     if (this.#running !== undefined) return Promise.resolve([])
-    this.#running = this.#purge().finally(() => {
+    this.#running = this.#purge(isSpaceShort).finally(() => {
       this.#running = undefined
     })
     return this.#running
@@ -91,7 +91,7 @@ export class Purger {
     await this.#running?.catch(() => {})
   }
 
-  async #purge(): Promise<RegionId[]> {
+  async #purge(isSpaceShort: boolean): Promise<RegionId[]> {
     const { clock, metrics, poison } = this.#deps
     poison.check()
     const started = clock.now()
@@ -102,6 +102,7 @@ export class Purger {
     else if (this.#deps.append.usedBytes > this.#options.earlyPurgeThreshold)
       await this.#purgeAppendQueue(undefined, purgeWatermarks)
     else await this.#purgeSteadily()
+    if (isSpaceShort) await this.#purgeClosedFiles()
     await this.#deps.recycled?.makeRoom(this.#deps.append.fileCount, this.#deps.rewrite.usedBytes)
     this.#forceCompactForMemoryLimit(regionsToCompact)
     metrics.observePurge(clock.now() - started)
@@ -181,6 +182,15 @@ export class Purger {
       }
     }
     this.#lastSteadyPurge = { at: clock.now(), seq: append.active.seq, offset: append.active.endOffset }
+  }
+
+  /** Frees what it can without forcing a region to compact its log. */
+  async #purgeClosedFiles(): Promise<void> {
+    const { append, recycled } = this.#deps
+    await recycled?.trim()
+    if (append.fileCount === 1) return
+    await this.#purgeAppendQueue(undefined, (_, activeSeq) => ({ compactSeq: activeSeq, rewriteSeq: activeSeq - 1 }))
+    await recycled?.trim()
   }
 
   /** Rewrites all live data of the rewrite queue to new files at its end, and purges the old files. */

@@ -325,9 +325,9 @@ class RaftEngineImpl implements RaftEngine {
     return this.#components.regions.ids()
   }
 
-  purge(): Promise<RegionId[]> {
+  purge(options?: { readonly isSpaceShort?: boolean }): Promise<RegionId[]> {
     if (this.#closing !== undefined) return Promise.reject(closedError())
-    return this.#components.purger.purge()
+    return this.#components.purger.purge(options?.isSpaceShort === true)
   }
 
   usedBytes(): number {

@@ -88,6 +88,20 @@ it('an empty rewrite queue leaves the whole threshold to the append queue', asyn
   await engine.close()
 })
 
+it('frees the closed files below the threshold if space is short', async () => {
+  const disk = newDisk()
+  const engine = await open(disk)
+  const region = new Region(1)
+  for (let round = 0; round < 20; round++) await engine.write(region.next(KiB(4), 0), { sync: false })
+  await engine.purge()
+  expect(await diskBytes(disk)).toBeGreaterThan(KiB(80))
+
+  await engine.purge({ isSpaceShort: true })
+  expect(await diskBytes(disk)).toBeLessThan(KiB(32))
+  expect(await engine.entries(1, 20, 21)).toEqual([new Uint8Array(KiB(4)).fill(20)])
+  await engine.close()
+})
+
 it('many small live entries do not hide large obsolete ones in the rewrite queue', async () => {
   const disk = newDisk()
   const engine = await open(disk, { targetFileSize: KiB(8), purgeThreshold: KiB(128) })

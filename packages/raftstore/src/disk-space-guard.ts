@@ -112,7 +112,7 @@ export class DiskSpaceGuard {
     this.#engineBytes = engineBytes
     const isRestored = availableBytes - engineBytes >= this.#baselineBytes - this.#baselineEngineBytes
     if (!this.isLow || isRestored) this.renewReserve()
-    if (!this.#needsReclaim) this.#wakeWaiters()
+    if (!this.#needsReclaim && !this.#needsLastReclaim) this.#wakeWaiters()
   }
 
   /** Makes the space that is free now the reserve to spend. Call it when GC is about to run, and when it has. */
@@ -158,7 +158,7 @@ export class DiskSpaceGuard {
 
   /** True if a write of this kind must first wait for `reclaim`. */
   mustReclaimBefore(kind: WriteKind): boolean {
-    return kind !== 'data' && this.#needsReclaim
+    return kind !== 'data' && (this.#needsReclaim || (kind === 'deletion' && this.#needsLastReclaim))
   }
 
   /** Resolves when a reclaim has finished, or is no longer needed. Never rejects. */
@@ -211,6 +211,11 @@ export class DiskSpaceGuard {
   get #needsReclaim(): boolean {
     if (this.#unreclaimedBytes === 0 || this.#reclaim === undefined) return false
     return Math.min(this.#unreclaimedBytes, this.#usedBytes) > this.#spendableBytes / 4
+  }
+
+  /** Deletions must not be rejected for space that only the extra copies of earlier ones take. */
+  get #needsLastReclaim(): boolean {
+    return this.#unreclaimedBytes > 0 && this.#reclaim !== undefined && this.usage === 'already-full'
   }
 
   #startReclaim(): void {

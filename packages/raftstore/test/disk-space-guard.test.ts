@@ -76,6 +76,22 @@ it("deletions stop when the engine's files have grown by a third of the reserve,
   expect([guard.usage, guard.acceptsEntries]).toEqual(['already-full', true])
 })
 
+it('reclaims the extra copies of earlier deletions before it rejects one', async () => {
+  const guard = new DiskSpaceGuard({ reserveBytes: 1000, writeAmplification: 1 })
+  const reclaimed = [600, 590]
+  guard.setReclaimer(async () => guard.report(reclaimed.shift()!))
+  guard.report(999)
+  guard.recordWrite(450)
+  await guard.reclaim()
+
+  guard.recordWrite(120)
+  expect(guard.usage).toBe('already-full')
+  expect(guard.mustReclaimBefore('cleanup')).toBe(false)
+  expect(guard.mustReclaimBefore('deletion')).toBe(true)
+  await guard.reclaim()
+  expect(guard.rejectionReason('deletion', 1)).toBeUndefined()
+})
+
 it('deletions get half of what another program has left of the reserve', () => {
   const guard = guardWith(900)
   guard.report(100)

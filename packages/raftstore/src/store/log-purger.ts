@@ -37,9 +37,9 @@ export class LogPurger {
     await this.#purging
   }
 
-  async purge(): Promise<void> {
+  async purge(isSpaceShort = false): Promise<void> {
     try {
-      const blockingRegions = await this.#deps.logEngine.purge()
+      const blockingRegions = await this.#deps.logEngine.purge({ isSpaceShort })
       if (!this.#isClosed && blockingRegions.length > 0) this.#deps.onCompactionNeeded(blockingRegions)
     } catch (error) {
       // A purge needs some space itself. On a full disk it fails, and is retried later.

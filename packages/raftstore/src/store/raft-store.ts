@@ -543,7 +543,7 @@ export class RaftStore {
     const forced = this.#logGc.limitTotal()
     this.#logGc.compact([...this.replicas.values()].map(({ regionId }) => regionId).filter((id) => !forced.has(id)))
     await this.#compactor.flush()
-    if (!this.#isStopped) await this.#purger.purge()
+    if (!this.#isStopped) await this.#purger.purge(this.#diskSpace.isLow)
   }
 
   /**
