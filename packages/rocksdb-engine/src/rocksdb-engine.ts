@@ -54,6 +54,9 @@ import { WriteQueue } from './write-queue.ts'
 
 const batchCheck = is.arrayOf(keyChangeCheck)
 
+/** RocksDB's `max_compaction_bytes`. A manual compaction of more data runs in steps of this size. */
+const maxCompactionBytes = 1600 * 2 ** 20
+
 /** The entries at the start of a range that are read to estimate its mean entry size. As a continuation, the read may yield. */
 const sizeSample = { isContinuation: true, isReverse: false, keysOnly: false, maxCount: 32, maxBytes: KiB(64) }
 
@@ -244,10 +247,16 @@ class RocksdbEngine implements KvEngine {
         this.#checkOpen()
         removeUnfinishedBlobFiles(this.#database)
         // Only compacting the bottommost level as well frees partly deleted blob files, but it copies all their values.
-        if (await this.#hasSpaceToCopyBlobs(cf, start, end)) return await compact(true)
+        // It also copies the SST files a second time, while an open iterator may still retain the originals.
+        const hasSpaceForBottommost = async (tableCopyCount: number) =>
+          (await this.#hasSpaceToCopyTables(cf, tableCopyCount)) && (await this.#hasSpaceToCopyBlobs(cf, start, end))
+        if (await hasSpaceForBottommost(2)) return await compact(true)
+
+        // Without retained files it is worth a try, because the output may be much smaller than the input.
+        if (!(await this.#hasSpaceToCopyTables(cf, 1)) && this.#retainsObsoleteTables(cf)) return
         // This frees wholly deleted blob files, and counts the garbage in the others.
         await compact(false)
-        if (await this.#hasSpaceToCopyBlobs(cf, start, end)) await compact(true)
+        if (await hasSpaceForBottommost(1)) await compact(true)
       } catch (cause) {
         this.#checkOpen()
         throw this.#toError('compaction', cause)
@@ -257,12 +266,25 @@ class RocksdbEngine implements KvEngine {
     return done
   }
 
+  /** A quarter of the free space is left for the writes that continue during a compaction. */
+  async #usableBytes(): Promise<number> {
+    const { bavail, bsize } = await statfs(this.#database.path)
+    this.#checkOpen()
+    return 0.75 * bavail * bsize
+  }
+
+  async #hasSpaceToCopyTables(cf: ColumnFamily, copyCount: number): Promise<boolean> {
+    const usableBytes = await this.#usableBytes()
+    return copyCount * Math.min(this.#database.property(cf, 'live-sst-files-size'), maxCompactionBytes) <= usableBytes
+  }
+
+  #retainsObsoleteTables(cf: ColumnFamily): boolean {
+    return this.#database.property(cf, 'total-sst-files-size') > this.#database.property(cf, 'live-sst-files-size')
+  }
+
   async #hasSpaceToCopyBlobs(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<boolean> {
     const database = this.#database
-    const { bavail, bsize } = await statfs(database.path)
-    this.#checkOpen()
-    // A quarter is left for the writes that continue meanwhile.
-    const usableBytes = 0.75 * bavail * bsize
+    const usableBytes = await this.#usableBytes()
     const blobBytes =
       database.property(cf, 'live-blob-file-size') - database.property(cf, 'live-blob-file-garbage-size')
     if (blobBytes <= usableBytes) return true

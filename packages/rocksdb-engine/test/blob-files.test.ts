@@ -88,3 +88,28 @@ it('reopens in the same process after a compaction has filled the disk', { tags:
   expect(await reopened.get('default', key(99))).toHaveLength(KiB(256))
   await reopened.close()
 })
+
+it('does not fill the disk with copies of the SST files that an iterator retains', async (context) => {
+  mountSmallDisk(context)
+  const engine = await open()
+  const putAll = async (count: number) => {
+    const batch = Array.from(
+      { length: count },
+      () => ({ type: 'put', cf: 'default', key: randomBytes(1000), value: key(1) }) as const,
+    )
+    await engine.write(batch, { sync: false })
+  }
+  for (let round = 0; round < 16; round++) await putAll(500)
+  await compact(engine)
+  writeFileSync(join(path, 'other'), new Uint8Array(freeBytes() - MiB(14)))
+
+  const iterator = engine.iterate('default')
+  await iterator.seekToFirst()
+  for (let count = 0; count < 2000; count++) await iterator.next()
+  for (let round = 0; round < 2; round++) {
+    await putAll(10)
+    await expect(compact(engine)).resolves.toBeUndefined()
+  }
+  iterator.close()
+  await engine.close()
+})
