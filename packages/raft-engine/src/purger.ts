@@ -169,7 +169,8 @@ export class Purger {
     if (last !== undefined) {
       if (clock.now() - last.at < steadyPurgeIntervalMs) return
       const { seq, endOffset } = append.active
-      const writtenBytes = (seq - last.seq) * this.#options.targetFileSize + endOffset - last.offset
+      // A file can end beyond its target size, which makes this estimate too low.
+      const writtenBytes = Math.max(0, (seq - last.seq) * this.#options.targetFileSize + endOffset - last.offset)
       if (append.firstSeq < last.seq && append.usedBytes >= minPurgeBytes)
         await this.#purgeAppendQueue(undefined, () => ({ compactSeq: last.seq, rewriteSeq: last.seq - 1 }))
       await recycled?.trim(2 * writtenBytes)

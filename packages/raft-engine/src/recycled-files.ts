@@ -1,4 +1,5 @@
 import { type File, type FileSystem, MiB } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { logFileName, parseFileName, reservedFileName } from './format/file-name.ts'
 import type { LogFile } from './log-file.ts'
 import type { RaftEngineMetrics } from './metrics.ts'
@@ -73,6 +74,7 @@ export class RecycledFiles {
    * run concurrently with `recycle`.
    */
   async trim(keepBytes = 0): Promise<void> {
+    assert(keepBytes >= 0, 'the size to keep must not be negative')
     if (this.#options.prefillForRecycle) return
     while (this.#renaming !== undefined) await this.#renaming
     while (this.#pool.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > keepBytes)

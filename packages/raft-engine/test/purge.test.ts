@@ -102,6 +102,20 @@ it('frees the closed files below the threshold if space is short', async () => {
   await engine.close()
 })
 
+it('a purge ends if little was written after a file that is larger than its target size', async () => {
+  const clock = simulatedClock()
+  const options = { directory: '/log', targetFileSize: KiB(16), batchCompressionThreshold: 0 }
+  const engine = await openRaftEngine({ fileSystem: newDisk(), clock }, options)
+  const region = new Region(1)
+  await engine.write(region.next(KiB(64), 0), { sync: false })
+  await engine.purge()
+
+  await clock.advance(30_000)
+  await engine.write(region.next(8, 0), { sync: false })
+  await expect(engine.purge()).resolves.toEqual([])
+  await engine.close()
+})
+
 it('many small live entries do not hide large obsolete ones in the rewrite queue', async () => {
   const disk = newDisk()
   const engine = await open(disk, { targetFileSize: KiB(8), purgeThreshold: KiB(128) })
