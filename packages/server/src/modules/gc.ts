@@ -1,14 +1,6 @@
 import type { TikvClient } from '@stratakv/client'
 import type { RegionId } from '@stratakv/core'
-import {
-  emptyBytes,
-  type Logger,
-  type MethodBinding,
-  physicalMs,
-  RpcStatusError,
-  rpcStatus,
-  unary,
-} from '@stratakv/core'
+import { type Logger, type MethodBinding, physicalMs, RpcStatusError, rpcStatus, unary } from '@stratakv/core'
 import type { PdErrorLog } from '@stratakv/grpc'
 import {
   collectGarbageMethod,
@@ -34,19 +26,21 @@ export function gc(): Module<void> {
     config: gcKeys,
     setup(node) {
       let coordinator: GcCoordinator | undefined
+      let worker: GcWorker | undefined
       node.intercept({
         storeStats: (next) => () => {
           const lagMs = coordinator?.lagMs ?? 0
           return { ...next(), ...(lagMs > node.config.current['gc.blocked-threshold'] && { gcBlockedMs: lagMs }) }
         },
       })
-      if (!node.isEmbedded) node.beforeStart((opened) => node.service(reclaimMethods(node, internalsOf(opened))))
+      if (!node.isEmbedded)
+        node.beforeStart((opened) => node.service(reclaimMethods(internalsOf(opened), () => worker)))
       if (node.isEmbedded)
         node.beforeStart((opened) => holdGcAfterStaleTime(internalsOf(opened), node.config.current['gc.life-time']))
       node.onStart((started) => {
         const store = internalsOf(started)
         const { embedded } = store
-        const worker = createWorker(node, store)
+        worker = createWorker(node, store)
         coordinator = createCoordinator(node, store)
         if (embedded !== undefined) {
           const schedule = new EmbeddedGcSchedule({ node, store, embedded, coordinator, worker })
@@ -83,8 +77,7 @@ function createWorker({ telemetry, logger, defer }: GcContext, store: InternalSt
 }
 
 /** The store's part of `stratakv gc`. */
-function reclaimMethods(node: GcContext, store: InternalStore): MethodBinding[] {
-  let worker: GcWorker | undefined
+function reclaimMethods(store: InternalStore, getWorker: () => GcWorker | undefined): MethodBinding[] {
   let lastRun: Promise<unknown> = Promise.resolve()
   const serve = (run: () => Promise<unknown>) => async () => {
     lastRun = lastRun.then(run, run)
@@ -93,11 +86,11 @@ function reclaimMethods(node: GcContext, store: InternalStore): MethodBinding[] 
     })
     return {}
   }
-  const collect = () => {
-    // The other worker polls, and would start a round only after two intervals.
-    worker ??= createWorker(node, store)
+  const collect = async () => {
+    const worker = getWorker()
+    if (worker === undefined) throw new RpcStatusError(rpcStatus.unavailable, 'the store is starting')
     store.diskSpaceGuard.renewReserve()
-    return worker.runRound(emptyBytes, async () => {})
+    return worker.collectNow()
   }
   const reclaim = () => store.raftStore.reclaimAllDiskSpace().then(() => store.diskSpaceGuard.renewReserve())
   return [unary(collectGarbageMethod, serve(collect)), unary(reclaimSpaceMethod, serve(reclaim))]

@@ -85,7 +85,8 @@ export class GcWorker {
   #scanned: ScannedRanges | undefined
   #timer: Timer | undefined
   #isStarted = false
-  #runningRound: Promise<void> | undefined
+  /** Resolves to the failure that has interrupted it, if any. */
+  #runningRound: Promise<{ readonly error: unknown } | undefined> | undefined
 
   constructor(deps: GcWorkerDeps, options: GcWorkerOptions = defaultGcWorkerOptions) {
     assert(options.pollIntervalMs >= maxSafePointAgeMs, 'pollIntervalMs is shorter than maxSafePointAgeMs')
@@ -129,6 +130,27 @@ export class GcWorker {
     round.moveTo(start)
     this.#scanned = new ScannedRanges()
     return { deletedCount: await this.#complete(round, onProgress), safePoint: round.safePoint }
+  }
+
+  /**
+   * Makes a polling worker collect at PD's current safe point now, and resolves when it has. That safe point must be at
+   * least {@link maxSafePointAgeMs} old.
+   *
+   * @throws errors of PD and of the store, and the reason of an abort
+   */
+  async collectNow(): Promise<void> {
+    const safePoint = await this.#deps.placementDriver.gcSafePoint()
+    // The safe point found at startup has not been collected.
+    if (this.#scanned === undefined) this.#targetSafePoint = 0n
+    this.#scheduleRound(safePoint)
+    await this.#runningRound
+
+    // A round that was running may have ended without the new safe point.
+    this.#abortController.signal.throwIfAborted()
+    this.#scheduleRound(safePoint)
+    if (this.#round !== undefined) this.#runningRound ??= this.#run(this.#round)
+    const failure = await this.#runningRound
+    if (failure !== undefined) throw failure.error
   }
 
   /**
@@ -178,7 +200,7 @@ export class GcWorker {
     this.#round ??= new GcRound(safePoint)
   }
 
-  async #run(round: GcRound): Promise<void> {
+  async #run(round: GcRound): Promise<{ readonly error: unknown } | undefined> {
     const { clock, onEvent } = this.#deps
     const startedAt = clock.now()
     this.#reportState('working')
@@ -187,8 +209,10 @@ export class GcWorker {
       const deletedCount = await this.#complete(round)
       this.#round = undefined
       onEvent({ type: 'finished', safePoint: round.safePoint, deletedCount, durationMs: clock.now() - startedAt })
+      return undefined
     } catch (error) {
       if (!this.#abortController.signal.aborted) onEvent({ type: 'interrupted', safePoint: round.safePoint, error })
+      return { error }
     } finally {
       this.#runningRound = undefined
       this.#reportState('idle')

@@ -27,3 +27,34 @@ it('closes while PD is unresponsive', async () => {
   expect(events).toEqual([])
   await storage.close()
 })
+
+it.each([
+  ['found at startup', 7n],
+  ['that has just advanced', 9n],
+])('collects at once and only once at a safe point %s', async (_, requested) => {
+  const clock = simulatedClock()
+  const events: GcEvent[] = []
+  const kv = memoryKv()
+  const { storage } = storageOn(undefined, {}, { kv, clock })
+  let safePoint = 7n
+  const worker = new GcWorker({
+    storage,
+    kv,
+    clock,
+    telemetry: noTelemetry(),
+    placementDriver: { gcSafePoint: async () => safePoint },
+    leaderRegions: () => [wholeRegion],
+    onEvent: (event) => events.push(event),
+  })
+  worker.start()
+  await clock.advance(25_000)
+
+  safePoint = requested
+  await clock.settle(worker.collectNow(), 100)
+  const round = [{ type: 'begun' }, { type: 'finished', safePoint }]
+  expect(events).toMatchObject(round)
+  await clock.advance(60_000)
+  expect(events).toMatchObject(round)
+  await worker.close()
+  await storage.close()
+})
