@@ -104,3 +104,20 @@ describe('leaders leave an unhealthy store without bouncing back and forth', () 
     await sample.pd.close()
   })
 })
+
+it.each([{ availableBytes: 0 }, { slowScore: 100 }])(
+  'a store with %o can be drained, but not given leaders',
+  async (stats) => {
+    const { sample, stores, pass } = await cluster()
+    stores.health.set(1, stats)
+    await pass(30)
+    const { schedulers } = sample.pd.coordinator
+    await expect(schedulers.add('grant-leader-scheduler', { store_id: 1 })).rejects.toThrow(/by another scheduler/)
+    await schedulers.add('evict-leader-scheduler', { store_id: 1 })
+
+    stores.health.delete(1)
+    await pass(60)
+    expect(stores.leaderCount(1), 'the drain outlasts the fault').toBe(0)
+    await sample.pd.close()
+  },
+)

@@ -29,6 +29,8 @@ export interface SchedulerSetDeps extends SchedulerControllerDeps {
   onPausedStoresChanged(): void
 }
 
+const grantsLeaders = ({ name }: SchedulerInstance) => name === 'grant-leader-scheduler'
+
 /** The persisted JSON of a scheduler. */
 interface PersistedScheduler {
   /** Keeps a removed default scheduler from being recreated at startup. */
@@ -225,8 +227,11 @@ export class SchedulerSet {
     const { name: _, ...change } = request
     const settings = type.change?.(current, request, this.#deps.view) ?? { ...current, ...change }
     const scheduler = type.create(settings)
-    const ownStores = this.#controllers.get(scheduler.name)?.scheduler.pausedStores ?? []
-    const conflictingStore = scheduler.pausedStores?.find((id) => this.#pausedStores.has(id) && !ownStores.includes(id))
+    // Several schedulers may evict from a store: one that is slow or full must still be drained.
+    const opposedStores = [...this.#controllers.values()]
+      .filter((other) => grantsLeaders(other.scheduler) !== grantsLeaders(scheduler))
+      .flatMap((other) => other.scheduler.pausedStores ?? [])
+    const conflictingStore = scheduler.pausedStores?.find((id) => opposedStores.includes(id))
     if (conflictingStore !== undefined) {
       throw new InvalidSchedulerError(
         type.name,
