@@ -102,7 +102,8 @@ export class Purger {
     else if (this.#deps.append.usedBytes > this.#options.earlyPurgeThreshold)
       await this.#purgeAppendQueue(undefined, purgeWatermarks)
     else await this.#purgeSteadily()
-    if (isSpaceShort) await this.#purgeClosedFiles()
+    // Regions that must compact retain the files anyway, and another pass would reset their `#forceCompactCounts`.
+    if (isSpaceShort && regionsToCompact.size === 0) await this.#purgeClosedFiles()
     await this.#deps.recycled?.makeRoom(this.#deps.append.fileCount, this.#deps.rewrite.usedBytes)
     this.#forceCompactForMemoryLimit(regionsToCompact)
     metrics.observePurge(clock.now() - started)

@@ -232,6 +232,8 @@ interface Components {
   readonly locks: readonly FileLock[]
 }
 
+const purgeOptionsCheck = is.options<{ readonly isSpaceShort?: boolean }>({ isSpaceShort: is.boolean })
+
 class RaftEngineImpl implements RaftEngine {
   readonly supports = { durable: true }
   readonly #components: Components
@@ -325,9 +327,10 @@ class RaftEngineImpl implements RaftEngine {
     return this.#components.regions.ids()
   }
 
-  purge(options?: { readonly isSpaceShort?: boolean }): Promise<RegionId[]> {
-    if (this.#closing !== undefined) return Promise.reject(closedError())
-    return this.#components.purger.purge(options?.isSpaceShort === true)
+  async purge(options: { readonly isSpaceShort?: boolean } = {}): Promise<RegionId[]> {
+    this.#checkOpen()
+    checkArgument('options', options, purgeOptionsCheck)
+    return this.#components.purger.purge(options.isSpaceShort ?? false)
   }
 
   usedBytes(): number {

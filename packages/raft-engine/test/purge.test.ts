@@ -116,6 +116,25 @@ it('a purge ends if little was written after a file that is larger than its targ
   await engine.close()
 })
 
+it('rewrites a region that never compacts even while space is short', async () => {
+  const engine = await open(newDisk())
+  const stuck = new Region(1)
+  for (let count = 0; count < 50; count++) await engine.write(stuck.next(8, 1000).slice(0, 1), { sync: false })
+  const busy = new Region(2)
+  for (let round = 0; round < 100; round++) {
+    await engine.write(busy.next(KiB(4), 0), { sync: false })
+    await engine.purge({ isSpaceShort: true })
+  }
+  expect(engine.usedBytes()).toBeLessThan(KiB(128))
+  await engine.close()
+})
+
+it('rejects an unknown option of purge', async () => {
+  const engine = await open(newDisk())
+  await expect(engine.purge({ isFull: true } as never)).rejects.toThrow(/isFull/)
+  await engine.close()
+})
+
 it('many small live entries do not hide large obsolete ones in the rewrite queue', async () => {
   const disk = newDisk()
   const engine = await open(disk, { targetFileSize: KiB(8), purgeThreshold: KiB(128) })
