@@ -75,6 +75,8 @@ export class DiskSpaceGuard {
   #unreclaimedBytes = 0
   #reclaim: (() => Promise<void>) | undefined
   #isReclaiming = false
+  /** True if a reclaim has failed to end `already-full`, so that another would only delay the commits behind it. */
+  #isExhausted = false
   #waiters: (() => void)[] = []
 
   constructor(options: DiskSpaceGuardOptions) {
@@ -112,6 +114,7 @@ export class DiskSpaceGuard {
     this.#engineBytes = engineBytes
     const isRestored = availableBytes - engineBytes >= this.#baselineBytes - this.#baselineEngineBytes
     if (!this.isLow || isRestored) this.renewReserve()
+    if (this.usage !== 'already-full') this.#isExhausted = false
     if (!this.#needsReclaim && !this.#needsLastReclaim) this.#wakeWaiters()
   }
 
@@ -119,6 +122,7 @@ export class DiskSpaceGuard {
   renewReserve(): void {
     this.#writtenBytes = 0
     this.#unreclaimedBytes = 0
+    this.#isExhausted = false
   }
 
   /** The free space below which the store accepts no new data. 0 if the guard is disabled. */
@@ -215,15 +219,18 @@ export class DiskSpaceGuard {
 
   /** Deletions must not be rejected for space that only the extra copies of earlier ones take. */
   get #needsLastReclaim(): boolean {
-    return this.#unreclaimedBytes > 0 && this.#reclaim !== undefined && this.usage === 'already-full'
+    if (this.#unreclaimedBytes === 0 || this.#reclaim === undefined) return false
+    return !this.#isExhausted && this.usage === 'already-full'
   }
 
   #startReclaim(): void {
     if (this.#isReclaiming) return
     this.#isReclaiming = true
     const reclaimedBytes = this.#unreclaimedBytes
+    const wasFull = this.usage === 'already-full'
     void this.#reclaim!().then(() => {
       this.#isReclaiming = false
+      this.#isExhausted = wasFull && this.usage === 'already-full'
       this.#unreclaimedBytes = Math.max(0, this.#unreclaimedBytes - reclaimedBytes)
       this.#wakeWaiters()
     })

@@ -92,6 +92,18 @@ it('reclaims the extra copies of earlier deletions before it rejects one', async
   expect(guard.rejectionReason('deletion', 1)).toBeUndefined()
 })
 
+it('rejects deletions at once after a reclaim has freed too little, although commits continue', async () => {
+  const guard = new DiskSpaceGuard({ reserveBytes: 1000, writeAmplification: 1 })
+  guard.setReclaimer(async () => guard.report(400))
+  guard.report(999)
+  guard.recordWrite(600)
+  await guard.reclaim()
+
+  guard.recordWrite(1)
+  expect(guard.mustReclaimBefore('deletion')).toBe(false)
+  expect(guard.rejectionReason('deletion', 1)).toMatch(/stratakv gc/)
+})
+
 it('deletions get half of what another program has left of the reserve', () => {
   const guard = guardWith(900)
   guard.report(100)
