@@ -56,8 +56,8 @@ export async function collectGarbage(cluster: RemoteCluster, options: GcOptions 
   await sleep(connection.clock, maxSafePointAgeMs)
   // Followers apply the deletions of their leaders, so all stores collect before any compacts.
   const failures = new Set([
-    ...(await callStores(connection, collectGarbageMethod)),
-    ...(await callStores(connection, reclaimSpaceMethod)),
+    ...(await callStores(connection, collectGarbageMethod, plan.safePoint)),
+    ...(await callStores(connection, reclaimSpaceMethod, {})),
   ])
   if (failures.size > 0)
     throw new AdminError(
@@ -116,14 +116,15 @@ async function advanceSafePoint({ placementDriver }: AdminConnection, plan: GcPl
 }
 
 /** Returns a description of each failure. */
-async function callStores(
+async function callStores<Request>(
   { placementDriver, rpc }: AdminConnection,
-  method: MethodDefinition<object, object>,
+  method: MethodDefinition<Request, object>,
+  request: Request,
 ): Promise<string[]> {
   const stores = await placementDriver.stores({ includeTombstones: false })
   const failures = stores.map(async ({ id, address }) => {
     try {
-      await rpc.unary(address, method, {}, { timeoutMs: storeTimeoutMs })
+      await rpc.unary(address, method, request, { timeoutMs: storeTimeoutMs })
       return []
     } catch (error) {
       return [`store ${id}: ${String(error)}`]

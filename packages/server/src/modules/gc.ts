@@ -1,5 +1,5 @@
 import type { TikvClient } from '@stratakv/client'
-import type { RegionId } from '@stratakv/core'
+import type { RegionId, Timestamp } from '@stratakv/core'
 import { type Logger, type MethodBinding, physicalMs, RpcStatusError, rpcStatus, unary } from '@stratakv/core'
 import type { PdErrorLog } from '@stratakv/grpc'
 import {
@@ -79,21 +79,24 @@ function createWorker({ telemetry, logger, defer }: GcContext, store: InternalSt
 /** The store's part of `stratakv gc`. */
 function reclaimMethods(store: InternalStore, getWorker: () => GcWorker | undefined): MethodBinding[] {
   let lastRun: Promise<unknown> = Promise.resolve()
-  const serve = (run: () => Promise<unknown>) => async () => {
+  const enqueue = async (run: () => Promise<unknown>) => {
     lastRun = lastRun.then(run, run)
     await lastRun.catch((cause: unknown) => {
       throw new RpcStatusError(rpcStatus.unavailable, String(cause), { cause })
     })
     return {}
   }
-  const collect = async () => {
+  const collect = async (safePoint: Timestamp) => {
     const worker = getWorker()
     if (worker === undefined) throw new RpcStatusError(rpcStatus.unavailable, 'the store is starting')
     store.diskSpaceGuard.renewReserve()
-    return worker.collectNow()
+    return worker.collectNow(safePoint)
   }
   const reclaim = () => store.raftStore.reclaimAllDiskSpace().then(() => store.diskSpaceGuard.renewReserve())
-  return [unary(collectGarbageMethod, serve(collect)), unary(reclaimSpaceMethod, serve(reclaim))]
+  return [
+    unary(collectGarbageMethod, (safePoint) => enqueue(() => collect(safePoint))),
+    unary(reclaimSpaceMethod, () => enqueue(reclaim)),
+  ]
 }
 
 function startTtlChecker({ telemetry, logger, config, defer }: GcContext, store: InternalStore): void {

@@ -85,6 +85,8 @@ export class GcWorker {
   #scanned: ScannedRanges | undefined
   #timer: Timer | undefined
   #isStarted = false
+  /** The calls of `collectNow` in progress. Meanwhile polls do not raise the safe point, or the round might never end. */
+  #waiterCount = 0
   /** Resolves to the failure that has interrupted it, if any. */
   #runningRound: Promise<{ readonly error: unknown } | undefined> | undefined
 
@@ -133,24 +135,30 @@ export class GcWorker {
   }
 
   /**
-   * Makes a polling worker collect at PD's current safe point now, and resolves when it has. That safe point must be at
-   * least {@link maxSafePointAgeMs} old.
+   * Makes a polling worker collect now, and resolves when it has.
    *
+   * @param maxSafePoint a safe point that is at least {@link maxSafePointAgeMs} old. If PD's is lower, that is used.
    * @throws errors of PD and of the store, and the reason of an abort
    */
-  async collectNow(): Promise<void> {
-    const safePoint = await this.#deps.placementDriver.gcSafePoint()
+  async collectNow(maxSafePoint: Timestamp): Promise<void> {
+    const current = await this.#deps.placementDriver.gcSafePoint()
+    const safePoint = current < maxSafePoint ? current : maxSafePoint
     // The safe point found at startup has not been collected.
     if (this.#scanned === undefined) this.#targetSafePoint = 0n
-    this.#scheduleRound(safePoint)
-    await this.#runningRound
+    this.#waiterCount++
+    try {
+      this.#scheduleRound(safePoint)
+      await this.#runningRound
 
-    // A round that was running may have ended without the new safe point.
-    this.#abortController.signal.throwIfAborted()
-    this.#scheduleRound(safePoint)
-    if (this.#round !== undefined) this.#runningRound ??= this.#run(this.#round)
-    const failure = await this.#runningRound
-    if (failure !== undefined) throw failure.error
+      // A round that was running may have ended without the new safe point.
+      this.#abortController.signal.throwIfAborted()
+      this.#scheduleRound(safePoint)
+      if (this.#round !== undefined) this.#runningRound ??= this.#run(this.#round)
+      const failure = await this.#runningRound
+      if (failure !== undefined) throw failure.error
+    } finally {
+      this.#waiterCount--
+    }
   }
 
   /**
@@ -179,7 +187,7 @@ export class GcWorker {
     } catch (error) {
       if (!this.#abortController.signal.aborted) this.#deps.onEvent({ type: 'safe-point-unknown', error })
     }
-    if (this.#abortController.signal.aborted || previous === undefined) return
+    if (this.#abortController.signal.aborted || previous === undefined || this.#waiterCount > 0) return
     this.#scheduleRound(previous)
     if (this.#round !== undefined) this.#runningRound ??= this.#run(this.#round)
   }

@@ -1,16 +1,31 @@
-import type { MethodDefinition } from '@stratakv/core'
+import { InvalidArgumentError, type MessageCodec, type MethodDefinition, type Timestamp } from '@stratakv/core'
 import { emptyMessage } from '../store-generation.ts'
 
-/** A StrataKV-specific RPC that runs a GC round at PD's safe point, and responds at its end. Its messages are empty. */
-export const collectGarbageMethod: MethodDefinition<object, object> = {
+/** Eight bytes, big-endian. */
+const timestampMessage: MessageCodec<Timestamp> = {
+  encode(timestamp) {
+    const bytes = new Uint8Array(8)
+    new DataView(bytes.buffer).setBigUint64(0, timestamp)
+    return bytes
+  },
+  decode(bytes) {
+    if (bytes.length !== 8) throw new InvalidArgumentError('timestamp', `must have 8 bytes, not ${bytes.length}`)
+    return new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(0)
+  },
+}
+
+/** A StrataKV-specific RPC that calls `GcWorker.collectNow` with the requested safe point. */
+export const collectGarbageMethod: MethodDefinition<Timestamp, object> = {
   path: '/stratakv.Stores/CollectGarbage',
   kind: 'unary',
-  request: emptyMessage,
+  request: timestampMessage,
   response: emptyMessage,
 }
 
-/** Likewise, but it compacts the Raft log and the ranges in which keys have been deleted. */
+/** A StrataKV-specific RPC that compacts the Raft log and the ranges with deleted keys, and responds at the end. */
 export const reclaimSpaceMethod: MethodDefinition<object, object> = {
-  ...collectGarbageMethod,
   path: '/stratakv.Stores/ReclaimSpace',
+  kind: 'unary',
+  request: emptyMessage,
+  response: emptyMessage,
 }

@@ -1,4 +1,4 @@
-import { noTelemetry, type Timestamp } from '@stratakv/core'
+import { emptyBytes, noTelemetry, sleep, type Timestamp } from '@stratakv/core'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { type GcEvent, GcWorker } from '../../src/gc/gc-worker.ts'
@@ -50,11 +50,41 @@ it.each([
   await clock.advance(25_000)
 
   safePoint = requested
-  await clock.settle(worker.collectNow(), 100)
+  await clock.settle(worker.collectNow(requested), 100)
   const round = [{ type: 'begun' }, { type: 'finished', safePoint }]
   expect(events).toMatchObject(round)
   await clock.advance(60_000)
   expect(events).toMatchObject(round)
+  await worker.close()
+  await storage.close()
+})
+
+it('ends a requested round at its safe point, although that advances faster than a pass runs', async () => {
+  const clock = simulatedClock()
+  const events: GcEvent[] = []
+  const boundary = (index: number) => (index % 5 === 0 ? emptyBytes : Uint8Array.of(index, 0, 0, 0, 0, 0, 0, 0, 248))
+  const regions = Array.from({ length: 5 }, (_, index) => ({
+    ...wholeRegion,
+    id: index + 1,
+    startKey: boundary(index),
+    endKey: boundary(index + 1),
+  }))
+  const kv = memoryKv(regions)
+  const { storage } = storageOn(undefined, {}, { kv, clock })
+  const worker = new GcWorker({
+    storage,
+    kv: { ...kv, snapshot: (...args) => sleep(clock, 60_000).then(() => kv.snapshot(...args)) },
+    clock,
+    telemetry: noTelemetry(),
+    placementDriver: { gcSafePoint: async () => 8n + BigInt(Math.floor(clock.now() / 60_000)) },
+    leaderRegions: () => regions,
+    onEvent: (event) => events.push(event),
+  })
+  worker.start()
+  await clock.advance(25_000)
+
+  await clock.settle(worker.collectNow(7n), 600_000)
+  expect(events).toMatchObject([{ type: 'begun' }, { type: 'finished', safePoint: 7n }])
   await worker.close()
   await storage.close()
 })
