@@ -63,6 +63,11 @@ export class PipeLog {
     return this.#files.at(-1)!
   }
 
+  /** Oldest first. */
+  get closedFiles(): readonly LogFile[] {
+    return this.#files.slice(0, -1)
+  }
+
   get fileCount(): number {
     return this.#files.length
   }

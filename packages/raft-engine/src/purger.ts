@@ -55,6 +55,8 @@ const maxRewriteGrowth = 1.5
  * hardly anything is left to rewrite in a file that was closed an interval ago.
  */
 const steadyPurgeIntervalMs = 30_000
+/** While space is short, files are rewritten if at most this fraction of them is live. */
+const maxSparseLiveRatio = 1 / 4
 
 /** Purges old files after moving their live data to the rewrite queue (Raft Engine's `PurgeManager`). */
 export class Purger {
@@ -102,8 +104,7 @@ export class Purger {
     else if (this.#deps.append.usedBytes > this.#options.earlyPurgeThreshold)
       await this.#purgeAppendQueue(undefined, purgeWatermarks)
     else await this.#purgeSteadily()
-    // Regions that must compact retain the files anyway, and another pass would reset their `#forceCompactCounts`.
-    if (isSpaceShort && regionsToCompact.size === 0) await this.#purgeClosedFiles()
+    if (isSpaceShort) await this.#purgeSparseFiles()
     await this.#deps.recycled?.makeRoom(this.#deps.append.fileCount, this.#deps.rewrite.usedBytes)
     this.#forceCompactForMemoryLimit(regionsToCompact)
     metrics.observePurge(clock.now() - started)
@@ -186,13 +187,44 @@ export class Purger {
     this.#lastSteadyPurge = { at: clock.now(), seq: append.active.seq, offset: append.active.endOffset }
   }
 
-  /** Frees what it can without forcing a region to compact its log. */
-  async #purgeClosedFiles(): Promise<void> {
-    const { append, recycled } = this.#deps
+  /** Frees the oldest closed files, as far as they are mostly obsolete. The copy never takes more space than it frees. */
+  async #purgeSparseFiles(): Promise<void> {
+    const { append, rewrite, recycled, regions } = this.#deps
     await recycled?.trim()
     if (append.fileCount === 1) return
-    await this.#purgeAppendQueue(undefined, (_, activeSeq) => ({ compactSeq: activeSeq, rewriteSeq: activeSeq - 1 }))
+
+    const liveBytesBySeq = this.#liveBytesByAppendSeq()
+    let [liveBytes, totalBytes] = [0, 0]
+    let sparse: { readonly lastSeq: number; readonly liveBytes: number } | undefined
+    for (const { seq, endOffset } of append.closedFiles) {
+      liveBytes += liveBytesBySeq.get(seq) ?? 0
+      totalBytes += endOffset
+      if (liveBytes <= maxSparseLiveRatio * totalBytes) sparse = { lastSeq: seq, liveBytes }
+    }
+    if (sparse === undefined || !(await rewrite.hasRoomFor(2 * sparse.liveBytes))) return
+
+    const { lastSeq } = sparse
+    await this.#rewriteAndPurge(() => ({
+      rewriteSeq: lastSeq,
+      regionsToRewrite: [...regions.all()].filter((region) => (this.#firstAppendSeq(region) ?? lastSeq + 1) <= lastSeq),
+    }))
     await recycled?.trim()
+  }
+
+  /** The uncompressed size of the live entries and key-value pairs in each append file. */
+  #liveBytesByAppendSeq(): Map<number, number> {
+    const { files, regions } = this.#deps
+    const bytesBySeq = new Map<number, number>()
+    const add = (slot: number, bytes: number) => {
+      const { queue, seq } = files.at(slot)
+      if (queue === 'append') bytesBySeq.set(seq, (bytesBySeq.get(seq) ?? 0) + bytes)
+    }
+    for (const region of regions.all()) {
+      const { locations } = region
+      for (let at = region.rewriteCount; at < locations.count; at++) add(locations.slot(at), locations.entryBytes(at))
+      for (const { key, value, slot } of region.storedValues()) add(slot, key.length + value.length)
+    }
+    return bytesBySeq
   }
 
   /** Rewrites all live data of the rewrite queue to new files at its end, and purges the old files. */
@@ -213,28 +245,36 @@ export class Purger {
   }
 
   /**
-   * Rewrites the live data of the oldest append files, then purges the files that have no live data left.
+   * Purges the oldest append files as `planPurge` decides.
    * @param regionsToCompact `undefined` leaves regions with long logs alone, because a follower may still need them
    */
-  async #purgeAppendQueue(
-    regionsToCompact: Set<RegionId> | undefined,
-    watermarks: typeof purgeWatermarks,
+  #purgeAppendQueue(regionsToCompact: Set<RegionId> | undefined, watermarks: typeof purgeWatermarks): Promise<void> {
+    const { append, regions } = this.#deps
+    return this.#rewriteAndPurge((barrierSeq) => {
+      const { compactSeq, rewriteSeq } = watermarks(append.firstSeq, barrierSeq)
+      if (regionsToCompact === undefined) this.#forceCompactCounts = new Map()
+      const plan = planPurge(this.#candidates(), { compactSeq, rewriteSeq }, this.#forceCompactCounts)
+      if (regionsToCompact !== undefined) {
+        this.#forceCompactCounts = plan.forceCompactCounts
+        for (const regionId of plan.regionsToCompact) regionsToCompact.add(regionId)
+      }
+      return { rewriteSeq, regionsToRewrite: plan.regionsToRewrite.flatMap((regionId) => regions.get(regionId) ?? []) }
+    })
+  }
+
+  /**
+   * Rewrites live data of the oldest append files, then purges the files that have no live data left.
+   * @param choose returns the regions to rewrite, and the last file to rewrite them from, which must be below `barrierSeq`
+   */
+  async #rewriteAndPurge(
+    choose: (barrierSeq: number) => { readonly regionsToRewrite: readonly MemTable[]; readonly rewriteSeq: number },
   ): Promise<void> {
     const { append, rewriter, regions } = this.#deps
     // All writes to files before the active file have been applied to the memtables: write groups run sequentially,
     // and the file is rotated only before a group is written.
     const barrierSeq = append.active.seq
     await this.#writeTombstones(regions.takeTombstones())
-    const { compactSeq, rewriteSeq } = watermarks(append.firstSeq, barrierSeq)
-    if (regionsToCompact === undefined) this.#forceCompactCounts = new Map()
-    const plan = planPurge(this.#candidates(), { compactSeq, rewriteSeq }, this.#forceCompactCounts)
-    if (regionsToCompact !== undefined) {
-      this.#forceCompactCounts = plan.forceCompactCounts
-      for (const regionId of plan.regionsToCompact) regionsToCompact.add(regionId)
-    }
-    const regionsToRewrite = plan.regionsToRewrite
-      .map((regionId) => regions.get(regionId))
-      .filter((region) => region !== undefined)
+    const { regionsToRewrite, rewriteSeq } = choose(barrierSeq)
     await rewriter.rewriteAppendQueue(skipCleaned(regionsToRewrite, regions), rewriteSeq)
     await rewriter.sync()
     const purgeSeq = Math.min(barrierSeq, append.firstLiveSeq())

@@ -102,6 +102,25 @@ it('frees the closed files below the threshold if space is short', async () => {
   await engine.close()
 })
 
+it('copies no files that are mostly live while space is short, and frees them once they are not', async () => {
+  const disk = newDisk()
+  const engine = await open(disk, { purgeThreshold: MiB(1) })
+  const quiet = new Region(99)
+  for (let count = 0; count < 40; count++) await engine.write(quiet.next(8, 0).slice(0, 1), { sync: false })
+  const regions = [1, 2, 3, 4].map((id) => new Region(id))
+  for (let round = 0; round < 9; round++)
+    for (const region of regions) await engine.write(region.next(KiB(4), 0), { sync: false })
+  const bytesBefore = engine.usedBytes()
+  await engine.purge({ isSpaceShort: true })
+  expect(engine.usedBytes()).toBe(bytesBefore)
+
+  for (const { id } of regions) await engine.write([{ type: 'compact', regionId: id, index: 10 }], { sync: false })
+  await engine.purge({ isSpaceShort: true })
+  expect(engine.usedBytes()).toBeLessThan(KiB(32))
+  expect(await engine.entries(99, 1, 41)).toHaveLength(40)
+  await engine.close()
+})
+
 it('a purge ends if little was written after a file that is larger than its target size', async () => {
   const clock = simulatedClock()
   const options = { directory: '/log', targetFileSize: KiB(16), batchCompressionThreshold: 0 }

@@ -96,7 +96,7 @@ export class LogWorkload {
         }),
       )
     }
-    if (this.#generator.below(5) === 0) running.push(engine.purge())
+    if (this.#generator.below(5) === 0) running.push(engine.purge({ isSpaceShort: this.#generator.below(2) === 0 }))
     if (this.#generator.below(10) === 0) running.push(engine.sync())
     for (const outcome of await Promise.allSettled(running)) {
       if (outcome.status === 'rejected') throw outcome.reason
