@@ -56,6 +56,8 @@ const batchCheck = is.arrayOf(keyChangeCheck)
 
 /** RocksDB's `max_compaction_bytes`. A manual compaction of more data runs in steps of this size. */
 const maxCompactionBytes = 1600 * 2 ** 20
+/** RocksDB's `target_file_size_base`. A compaction also copies the rest of the files at both ends of its range. */
+const targetFileBytes = 64 * 2 ** 20
 
 /** The entries at the start of a range that are read to estimate its mean entry size. As a continuation, the read may yield. */
 const sizeSample = { isContinuation: true, isReverse: false, keysOnly: false, maxCount: 32, maxBytes: KiB(64) }
@@ -249,11 +251,12 @@ class RocksdbEngine implements KvEngine {
         // Only compacting the bottommost level as well frees partly deleted blob files, but it copies all their values.
         // It also copies the SST files a second time, while an open iterator may still retain the originals.
         const hasSpaceForBottommost = async (tableCopyCount: number) =>
-          (await this.#hasSpaceToCopyTables(cf, tableCopyCount)) && (await this.#hasSpaceToCopyBlobs(cf, start, end))
+          (await this.#hasSpaceToCopyTables(cf, start, end, tableCopyCount)) &&
+          (await this.#hasSpaceToCopyBlobs(cf, start, end))
         if (await hasSpaceForBottommost(2)) return await compact(true)
 
         // Without retained files it is worth a try, because the output may be much smaller than the input.
-        if (!(await this.#hasSpaceToCopyTables(cf, 1)) && this.#retainsObsoleteTables(cf)) return
+        if (!(await this.#hasSpaceToCopyTables(cf, start, end, 1)) && this.#retainsObsoleteTables(cf)) return
         // This frees wholly deleted blob files, and counts the garbage in the others.
         await compact(false)
         if (await hasSpaceForBottommost(1)) await compact(true)
@@ -273,9 +276,21 @@ class RocksdbEngine implements KvEngine {
     return 0.75 * bavail * bsize
   }
 
-  async #hasSpaceToCopyTables(cf: ColumnFamily, copyCount: number): Promise<boolean> {
+  async #hasSpaceToCopyTables(
+    cf: ColumnFamily,
+    start: Uint8Array,
+    end: Uint8Array,
+    copyCount: number,
+  ): Promise<boolean> {
     const usableBytes = await this.#usableBytes()
-    return copyCount * Math.min(this.#database.property(cf, 'live-sst-files-size'), maxCompactionBytes) <= usableBytes
+    const tableBytes = this.#database.property(cf, 'live-sst-files-size')
+    const rangeBytes = this.#keyShare(cf, start, end) * tableBytes + 2 * targetFileBytes
+    return copyCount * Math.min(tableBytes, rangeBytes, maxCompactionBytes) <= usableBytes
+  }
+
+  /** The fraction of the column family's keys that are in the range. */
+  #keyShare(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): number {
+    return this.approximateKeyCount(cf, start, end) / Math.max(1, this.approximateKeyCount(cf, emptyBytes, emptyBytes))
   }
 
   #retainsObsoleteTables(cf: ColumnFamily): boolean {
@@ -288,8 +303,7 @@ class RocksdbEngine implements KvEngine {
     const blobBytes =
       database.property(cf, 'live-blob-file-size') - database.property(cf, 'live-blob-file-garbage-size')
     if (blobBytes <= usableBytes) return true
-    const share =
-      this.approximateKeyCount(cf, start, end) / Math.max(1, this.approximateKeyCount(cf, emptyBytes, emptyBytes))
+    const share = this.#keyShare(cf, start, end)
     return Math.max(share * blobBytes, await this.approximateSizeBytes(cf, start, end)) <= usableBytes
   }
 
