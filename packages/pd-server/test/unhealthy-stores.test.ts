@@ -121,3 +121,13 @@ it.each([{ availableBytes: 0 }, { slowScore: 100 }])(
     await sample.pd.close()
   },
 )
+
+it('a granted store whose disk fills does not keep another from being granted leaders', async () => {
+  const { sample, stores, pass } = await cluster()
+  const { schedulers } = sample.pd.coordinator
+  await schedulers.add('grant-leader-scheduler', { store_id: 1 })
+  stores.health.set(1, { availableBytes: 0 })
+  await pass(30)
+  await expect(schedulers.add('grant-leader-scheduler', { store_id: 2 })).resolves.not.toThrow()
+  await sample.pd.close()
+})

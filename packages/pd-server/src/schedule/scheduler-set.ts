@@ -231,7 +231,8 @@ export class SchedulerSet {
     const opposedStores = [...this.#controllers.values()]
       .filter((other) => grantsLeaders(other.scheduler) !== grantsLeaders(scheduler))
       .flatMap((other) => other.scheduler.pausedStores ?? [])
-    const conflictingStore = scheduler.pausedStores?.find((id) => opposedStores.includes(id))
+    const ownStores = this.#controllers.get(scheduler.name)?.scheduler.pausedStores ?? []
+    const conflictingStore = scheduler.pausedStores?.find((id) => opposedStores.includes(id) && !ownStores.includes(id))
     if (conflictingStore !== undefined) {
       throw new InvalidSchedulerError(
         type.name,
