@@ -7,7 +7,7 @@ import type { FileTable, LogFile } from './log-file.ts'
 import type { RaftEngineMetrics } from './metrics.ts'
 import type { SanitizedOptions } from './options.ts'
 import type { Poison } from './poison.ts'
-import { type RecycledFiles, removeDurably } from './recycled-files.ts'
+import { nominalBytes, type RecycledFiles, removeDurably } from './recycled-files.ts'
 
 /** Maximum amount of disk space to preallocate at a time. */
 const maxAllocateBytes = MiB(2)
@@ -76,9 +76,12 @@ export class PipeLog {
     return this.#files[0]!.seq
   }
 
-  /** Queue size for purge decisions. Every file counts with its full target size, as in TiKV's Raft Engine. */
+  /** Queue size for purge decisions; see {@link nominalBytes}. */
   get sizeBytes(): number {
-    return this.#files.length * this.#options.targetFileSize
+    return nominalBytes(
+      this.#files.map(({ endOffset }) => endOffset),
+      this.#options.targetFileSize,
+    )
   }
 
   get usedBytes(): number {
@@ -185,7 +188,7 @@ export class PipeLog {
     while (this.#pendingRemoval.length > 0) {
       const file = this.#pendingRemoval[0]!
       const { recycled, fileSystem } = this.#deps
-      if (recycled !== undefined && this.queue === 'append') await recycled.recycle(file, this.#files.length)
+      if (recycled !== undefined && this.queue === 'append') await recycled.recycle(file, this.sizeBytes)
       else await removeDurably(fileSystem, file)
       this.#pendingRemoval.shift()
       for (const listener of this.#deps.listeners) listener.onPurged?.(this.queue, file.seq)

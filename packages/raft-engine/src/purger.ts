@@ -105,7 +105,7 @@ export class Purger {
       await this.#purgeAppendQueue(undefined, purgeWatermarks)
     else await this.#purgeSteadily()
     if (isSpaceShort) await this.#purgeSparseFiles()
-    await this.#deps.recycled?.makeRoom(this.#deps.append.fileCount, this.#deps.rewrite.usedBytes)
+    await this.#deps.recycled?.makeRoom(this.#deps.append.sizeBytes, this.#deps.rewrite.usedBytes)
     this.#forceCompactForMemoryLimit(regionsToCompact)
     metrics.observePurge(clock.now() - started)
     metrics.setEntryCount('append', this.#deps.counts.live('append'))
@@ -231,7 +231,7 @@ export class Purger {
   async #purgeRewriteQueue(regionsToCompact: Set<RegionId>): Promise<void> {
     const { append, rewrite, rewriter, recycled, regions, counts } = this.#deps
     // The live data is on disk twice until the old files are purged.
-    await recycled?.makeRoom(append.fileCount, 2 * rewrite.usedBytes)
+    await recycled?.makeRoom(append.sizeBytes, 2 * rewrite.usedBytes)
     await rewrite.rotate()
     const lastOldSeq = rewrite.active.seq - 1
     const regionsToRewrite = [...regions.all()].filter(({ mayHaveRewrites }) => mayHaveRewrites)

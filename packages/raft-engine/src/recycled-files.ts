@@ -51,15 +51,14 @@ export class RecycledFiles {
    * Adds a purged file to the pool, or removes it if it cannot be recycled. Evicts the oldest files if the pool is over
    * capacity. Each removal is made durable before the next starts, so that a crash leaves no gap in the file sequence
    * numbers. If the call fails, the caller should retry it with the same file.
-   * @param inUseCount number of append files in use
+   * @param inUseBytes the {@link nominalBytes} of the append files in use
    */
-  async recycle(file: LogFile, inUseCount: number): Promise<void> {
+  async recycle(file: LogFile, inUseBytes: number): Promise<void> {
     while (this.#renaming !== undefined) await this.#renaming
     if (file.header.version === 2 && file.header.alignmentBytes === 0) {
       const isPooled = this.#pool.at(-1)?.path === file.path
       if (!isPooled) this.#pool.push({ directory: file.directory, path: file.path, sizeBytes: file.endOffset })
-      const excessCount = Math.max(0, inUseCount + this.#pool.length - this.capacity)
-      this.#pendingRemoval.push(...this.#pool.splice(0, excessCount))
+      this.#pendingRemoval.push(...this.#pool.splice(0, this.#excessCount(inUseBytes)))
       await this.#removePending()
     } else {
       this.#pendingRemoval.push(...this.#pool.splice(0))
@@ -85,13 +84,21 @@ export class RecycledFiles {
 
   /**
    * Gives up as much of the capacity as the rewrite queue takes. Must not run concurrently with `recycle`.
-   * @param inUseCount number of append files in use
+   * @param inUseBytes the {@link nominalBytes} of the append files in use
    */
-  async makeRoom(inUseCount: number, rewriteBytes: number): Promise<void> {
-    const keepCount = Math.max(0, this.capacity - inUseCount - Math.floor(rewriteBytes / this.#options.targetFileSize))
-    if (keepCount >= this.#pool.length) return
-    const kept = this.#pool.slice(this.#pool.length - keepCount)
-    await this.trim(kept.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0))
+  async makeRoom(inUseBytes: number, rewriteBytes: number): Promise<void> {
+    const excessCount = this.#excessCount(inUseBytes + rewriteBytes - (rewriteBytes % this.#options.targetFileSize))
+    if (excessCount === 0) return
+    await this.trim(this.#pool.slice(excessCount).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0))
+  }
+
+  /** The number of the oldest pooled files that do not fit into the capacity beside `otherBytes`. */
+  #excessCount(otherBytes: number): number {
+    const { targetFileSize } = this.#options
+    const roomBytes = this.capacity * targetFileSize - otherBytes
+    const sizes = this.#pool.map(({ sizeBytes }) => sizeBytes)
+    while (sizes.length > 0 && nominalBytes(sizes, targetFileSize) > roomBytes) sizes.shift()
+    return this.#pool.length - sizes.length
   }
 
   async #removePending(): Promise<void> {
@@ -212,6 +219,15 @@ export class RecycledFiles {
       return undefined
     }
   }
+}
+
+/**
+ * The size of some files, in multiples of the target size. Each counts with at least that size, as in TiKV's Raft
+ * Engine. Unlike there, one that a large batch has taken beyond it counts with its real size.
+ */
+export function nominalBytes(fileSizes: readonly number[], targetFileSize: number): number {
+  const bytes = fileSizes.reduce((sum, size) => sum + Math.max(size, targetFileSize), 0)
+  return bytes - (bytes % targetFileSize)
 }
 
 function noop(): void {}

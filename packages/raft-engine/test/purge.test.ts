@@ -121,6 +121,20 @@ it('copies no files that are mostly live while space is short, and frees them on
   await engine.close()
 })
 
+it('stays within the threshold if each write is several times as large as a file', async () => {
+  const disk = newDisk()
+  const engine = await open(disk, { purgeThreshold: KiB(256) })
+  let peakBytes = 0
+  for (let index = 1; index <= 40; index++) {
+    const append = { type: 'append', regionId: 1, firstIndex: index, entries: [new Uint8Array(KiB(48))] } as const
+    await engine.write([append, { type: 'compact', regionId: 1, index }], { sync: false })
+    await engine.purge()
+    peakBytes = Math.max(peakBytes, await diskBytes(disk))
+  }
+  expect(peakBytes).toBeLessThan(2 * KiB(256))
+  await engine.close()
+})
+
 it('a purge ends if little was written after a file that is larger than its target size', async () => {
   const clock = simulatedClock()
   const options = { directory: '/log', targetFileSize: KiB(16), batchCompressionThreshold: 0 }

@@ -34,14 +34,14 @@ it('removes no file while an older one is being renamed', async () => {
     return { directory, path, endOffset: header.length, header: { version: 2, alignmentBytes: 0 } } as LogFile
   }
   await disk.createDirectory(directory)
-  await recycled.recycle(await purged(1), 1)
+  await recycled.recycle(await purged(1), KiB(1))
   const taken = recycled.withRenameLock(async () => {
     const file = await recycled.take(9, header)
     await fileSystem.syncDirectory(directory)
     return file
   })
   const retired = (async () => {
-    for (const seq of [2, 3, 4]) await recycled.recycle(await purged(seq), 1)
+    for (const seq of [2, 3, 4]) await recycled.recycle(await purged(seq), KiB(1))
   })()
   for (let tick = 0; tick < 50; tick++) await undefined
   const names = async () => (await disk.list(directory)).map(({ name }) => Number.parseInt(name, 10))
