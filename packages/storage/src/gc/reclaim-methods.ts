@@ -10,7 +10,7 @@ const timestampMessage: MessageCodec<Timestamp> = {
   },
   decode(bytes) {
     if (bytes.length !== 8) throw new InvalidArgumentError('timestamp', `must have 8 bytes, not ${bytes.length}`)
-    return new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(0)
+    return new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getBigUint64(0)
   },
 }
 
