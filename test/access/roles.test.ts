@@ -144,13 +144,15 @@ it('classifies every RPC and route of its own', async () => {
   expect(unclassified.map(({ path }) => path).sort()).toEqual(['/for-readers', '/unclassified'])
 })
 
+const validRequests: Readonly<Record<string, string>> = { Introduce: '1 1 1', CollectGarbage: '\0'.repeat(8) }
+
 it('admits the roles in roles.txt', { tags: ['long'] }, async () => {
   const lines: string[] = []
   for (const method of methods.values()) {
     // These have codecs of their own.
     const request = /Raft$|Snapshot$|^\/stratakv\./.test(method.path) ? emptyBytes : requestOf(method)
     const asBytes = request === emptyBytes && {
-      request: { encode: () => bytes(method.path.endsWith('/Introduce') ? '1 1 1' : ''), decode: () => ({}) },
+      request: { encode: () => bytes(validRequests[method.path.split('/').at(-1)!] ?? ''), decode: () => ({}) },
     }
     lines.push(
       `${method.path}: ${await allowedOf((identity) => isAllowed(identity, { ...method, ...asBytes }, request))}`,
