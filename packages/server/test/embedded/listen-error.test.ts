@@ -26,12 +26,12 @@ it('opens a directory whose file system has no sockets', async () => {
 
 it('does not take over without a socket after an I/O error', async () => {
   separateOpeners()
-  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
-  onTestFinished(() => warn.mockRestore())
   const directory = temporaryDirectory()
   const owner = await openEmbedded(directory)
   await openEmbedded(directory)
 
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  onTestFinished(() => warn.mockRestore())
   failNextListen('EIO')
   await owner.close()
   await expect.poll(() => warn.mock.calls).toEqual([[expect.stringContaining('EIO'), { code: 'KV_REOPEN_FAILED' }]])
