@@ -18,8 +18,9 @@ export function sendAppend(core: RaftCore, to: NodeId, sendIfEmpty: boolean): bo
   const { log } = core
   try {
     const logTerm = log.term(index)
-    const isFull = progress.isReplicationPaused || (progress.state === 'replicate' && progress.inflights.isFull)
-    const entries = isFull ? [] : log.entriesFrom(progress.next, core.options.maxMessageBytes)
+    const { sendableBytes } = progress
+    const entries =
+      sendableBytes === 0 ? [] : log.entriesFrom(progress.next, Math.min(sendableBytes, core.options.maxMessageBytes))
     if (entries.length === 0 && !sendIfEmpty) return false
     const commit = log.committed
     core.send('append', to, { index, logTerm, entries, commit })
@@ -77,6 +78,11 @@ export function sendHeartbeat(core: RaftCore, to: NodeId): void {
 
 /** Returns whether a snapshot was sent. */
 export function sendSnapshot(core: RaftCore, to: NodeId, progress: Progress): boolean {
+  if (!progress.allowsSnapshot) {
+    // Otherwise every proposal would try again.
+    progress.isFlowPaused = true
+    return false
+  }
   if (!progress.isRecentlyActive) {
     core.debug(() => `ignore sending snapshot to ${formatId(to)} since it is not recently active`)
     return false

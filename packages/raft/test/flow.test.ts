@@ -3,6 +3,7 @@ import { randomBelow } from '@stratakv/core'
 import { Inflights, Progress } from '@stratakv/raft'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { Group } from './group.ts'
 
 const seedCount = 100
 
@@ -114,4 +115,26 @@ describe("a follower's Progress", () => {
       expect(progress.match).toBe(leaderLast)
     })
   })
+})
+
+it("a leader keeps to a follower's window, and sends the rest when it opens", () => {
+  const group = new Group(3)
+  group.elect(1)
+  const limit = (windowBytes: number) => {
+    group.node(1).limitReplication(3, { windowBytes, allowsSnapshot: true })
+    group.tick(1, 1)
+    return group.held.flatMap(({ entries }) => entries).length
+  }
+  group.slow.add(3)
+  limit(250)
+  for (let count = 0; count < 10; count++) group.node(1).propose(new Uint8Array(100))
+  expect(limit(0)).toBe(3)
+
+  group.slow.clear()
+  for (const message of group.held.splice(0)) group.node(3).step(message)
+  limit(0)
+  expect(group.node(1).lastIndex - group.node(3).lastIndex).toBe(7)
+  limit(1)
+  expect(group.log(3)).toEqual(group.log(1))
+  expect(() => limit(-1)).toThrow('limits.windowBytes')
 })

@@ -103,6 +103,17 @@ export class AsyncReadyNode extends RawNode {
     }
   }
 
+  /**
+   * Removes the responses to heartbeats from the next Ready, and returns them. They may be sent at once. An application
+   * that takes no Ready while it applies a snapshot can thus keep its leader from stepping down.
+   */
+  takeHeartbeatResponses(): Message[] {
+    const { core } = this.raft
+    const responses = core.messages.filter(({ type }) => type === 'heartbeat-response')
+    if (responses.length > 0) core.messages = core.messages.filter(({ type }) => type !== 'heartbeat-response')
+    return responses
+  }
+
   /** Reports that all Readies up to this number are durable. */
   persisted(number: number): void {
     assert(number <= this.#number, 'the persisted number must not exceed the number of the last Ready')

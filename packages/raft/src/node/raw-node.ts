@@ -53,6 +53,10 @@ const responseTypes: ReadonlySet<MessageType> = new Set<MessageType>([
 ])
 
 const confChangeEntryTypeCheck = is.oneOf('conf-change', 'conf-change-v2')
+const replicationLimitsCheck = is.object({
+  windowBytes: is.nonNegative,
+  allowsSnapshot: is.boolean,
+})
 
 /** The API that all three node types share. The subclasses differ in how the application persists the log. */
 export abstract class RawNode {
@@ -185,6 +189,24 @@ export abstract class RawNode {
     const { core } = this.raft
     const progress = core.role === 'leader' && id !== core.id ? core.progress(id) : undefined
     if (progress !== undefined) progress.isReplicationPaused = isPaused
+  }
+
+  /**
+   * Applies the flow control of the follower `id` until the next call, or until the term ends. A higher limit takes effect
+   * with the follower's next response. Does nothing unless this node is the leader and `id` is another member.
+   *
+   * `windowBytes` limits the payload of unacknowledged entries, in addition to `RaftOptions.maxInflightBytes`. One entry
+   * may exceed it, unless it is 0. Without `allowsSnapshot`, a follower that the log is compacted beyond gets only
+   * heartbeats. Initially, they are `Infinity` and true.
+   * @throws InvalidArgumentError
+   */
+  limitReplication(id: NodeId, limits: { readonly windowBytes: number; readonly allowsSnapshot: boolean }): void {
+    checkArgument('limits', limits, replicationLimitsCheck)
+    const { core } = this.raft
+    const progress = core.role === 'leader' && id !== core.id ? core.progress(id) : undefined
+    if (progress === undefined) return
+    progress.windowBytes = limits.windowBytes
+    progress.allowsSnapshot = limits.allowsSnapshot
   }
 
   transferLeader(to: NodeId): void {

@@ -25,6 +25,11 @@ export class Inflights {
     return (this.#buffer.length - this.#start) / 2
   }
 
+  /** The total payload of the appends. */
+  get bytes(): number {
+    return this.#bytes
+  }
+
   get isFull(): boolean {
     return this.count >= this.#maxCount || this.#bytes >= this.#maxBytes
   }

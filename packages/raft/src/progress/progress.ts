@@ -30,6 +30,9 @@ export class Progress {
   isFlowPaused = false
   /** Set by `RawNode.pauseReplication`. Appends then have no entries. */
   isReplicationPaused = false
+  /** Set by `RawNode.limitReplication`, like the next field. */
+  windowBytes = Number.POSITIVE_INFINITY
+  allowsSnapshot = true
   isLearner: boolean
   /** The last commit index sent to the follower, capped at the last entry sent to it. */
   sentCommit: LogIndex = 0
@@ -48,6 +51,12 @@ export class Progress {
 
   get isPaused(): boolean {
     return this.state === 'snapshot' || this.isFlowPaused
+  }
+
+  /** How much more payload may be sent before the follower responds. One entry may exceed it, unless it is 0. */
+  get sendableBytes(): number {
+    if (this.isReplicationPaused || this.inflights.isFull) return 0
+    return Math.max(0, this.windowBytes - this.inflights.bytes)
   }
 
   becomeProbe(): void {
@@ -73,7 +82,7 @@ export class Progress {
   /** Records that an append was sent, with `count` entries starting at `next` and `payloadBytes` bytes of payload. */
   recordSentEntries(count: number, payloadBytes: number): void {
     assert(this.state !== 'snapshot', 'cannot send an append in the snapshot state')
-    if (this.isReplicationPaused) {
+    if (this.sendableBytes === 0) {
       this.isFlowPaused = true
       return
     }
@@ -87,7 +96,7 @@ export class Progress {
     }
     // When the window is full, each heartbeat response still clears this flag and triggers one empty append, so that
     // replication resumes after a lost message.
-    this.isFlowPaused = this.inflights.isFull
+    this.isFlowPaused = this.sendableBytes === 0
   }
 
   /** True if sending this commit index could advance the follower's commit index. */
@@ -135,6 +144,8 @@ export class Progress {
     copy.pendingSnapshot = this.pendingSnapshot
     copy.isFlowPaused = this.isFlowPaused
     copy.isReplicationPaused = this.isReplicationPaused
+    copy.windowBytes = this.windowBytes
+    copy.allowsSnapshot = this.allowsSnapshot
     copy.sentCommit = this.sentCommit
     copy.committed = this.committed
     return copy
