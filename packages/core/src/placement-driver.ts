@@ -77,6 +77,12 @@ export interface StoreStats {
   readonly hotReads?: readonly RegionReadStats[]
   /** TiKV's slow score for the store's disk, from 1 (healthy) to 100. Omitted if unknown. */
   readonly slowScore?: number
+  /** The latency that writes to the Raft log have had throughout the last few seconds, in ms. Omitted if not measured. */
+  readonly logLatencyMs?: number
+  /** How long committed entries have had to wait throughout the last few seconds, in ms. Omitted if not measured. */
+  readonly applyDelayMs?: number
+  /** For how many ms of the last 20 s the engine has had memtables to flush or files to compact. Omitted if not measured. */
+  readonly compactionMs?: number
   /**
    * P99 latency from proposal to commit since the last heartbeat, in ms. Omitted if there were no writes or it is not
    * measured.

@@ -9,6 +9,9 @@ import { PeerStat, QueryStats, StoreStats as StoreStatsMessage } from './gen/pdp
 const latencyKeys = [
   ['commitLatencyMs', 'stratakv-propose-wait-us'],
   ['loopDelayMs', 'stratakv-loop-delay-us'],
+  ['logLatencyMs', 'stratakv-log-latency-us'],
+  ['applyDelayMs', 'stratakv-apply-delay-us'],
+  ['compactionMs', 'stratakv-compaction-us'],
   ['heartbeatIntervalMs', 'stratakv-heartbeat-interval-us'],
   ['resolvedTsStalledMs', 'stratakv-resolved-ts-stalled-us'],
   ['gcBlockedMs', 'stratakv-gc-blocked-us'],

@@ -1,4 +1,5 @@
 import type { LogIndex, Peer, Region, RegionEpoch, RegionId } from '@stratakv/core'
+import type { ReplicationLimits } from '@stratakv/flow-control/internal'
 import type { Message } from '@stratakv/raft'
 import type { DiskUsage } from './disk-space-guard.ts'
 
@@ -6,13 +7,17 @@ import type { DiskUsage } from './disk-space-guard.ts'
 export interface PeerStatus {
   /** `undefined` from a store of version 0.1.0. */
   readonly appliedIndex: LogIndex | undefined
-  /** True if the peer, or its store, applies entries much later than the leader. It then gets no leadership. */
+  /** True if the peer applies entries much later than the leader. It then gets no leadership. */
   readonly isBehind: boolean
   /** False if the peer drops appends, because its disk is full or too many entries wait to be applied. */
   readonly acceptsEntries: boolean
   readonly diskUsage: DiskUsage
   /** True if the logs on the peer's store are above their limit, and this one is among the longest. */
   readonly isLogTooLong: boolean
+  /** Set while the peer's store is overloaded. `windowBytes` is what the peer's backlog leaves of its window. */
+  readonly limits: ReplicationLimits | undefined
+  /** True while the peer, or its overloaded store, is busy with a snapshot. */
+  readonly defersSnapshots: boolean
 }
 
 /** The status of a peer that does not report one. */
@@ -22,6 +27,8 @@ export const unknownStatus: PeerStatus = {
   acceptsEntries: true,
   diskUsage: 'normal',
   isLogTooLong: false,
+  limits: undefined,
+  defersSnapshots: false,
 }
 
 /** A message from one peer of a region to another (raft_serverpb.RaftMessage). */

@@ -1,5 +1,6 @@
 import { MiB, type RaftLogEngine, seededRandom } from '@stratakv/core'
 import { createMemoryRaftLog } from '@stratakv/memory'
+import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LogWriter } from '../src/store/log-writer.ts'
 import { electionMs, text } from './cluster/scenario.ts'
@@ -76,7 +77,7 @@ it('reports no part of a split batch as durable before that part is synced', asy
     if (sync) synced.push(...unsynced.splice(0))
     return 0
   })
-  const writer = new LogWriter(engine, { poolSize: 1 }, { onWritten() {}, onFailed() {} })
+  const writer = new LogWriter(engine, { poolSize: 1, clock: simulatedClock() }, { onWritten() {}, onFailed() {} })
   const entries = new Array(512).fill(new Uint8Array(MiB(1)))
   const wasSynced: boolean[] = []
   for (const regionId of [1, 2, 3])

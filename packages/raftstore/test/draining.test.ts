@@ -52,6 +52,7 @@ function heldLoop() {
     {
       clock: simulatedClock(),
       engine,
+      pacer: { waitMs: 0, charge() {}, onApplied() {} },
       confChangeCodec: eraftConfChangeCodec,
       onFailed,
       reserveSplit: () => true,
@@ -66,7 +67,11 @@ function heldLoop() {
     const change = { type: 'put', cf: 'default', key: Uint8Array.of(1), value: Uint8Array.of(1) } as const
     const data = encodeCommand({ epoch, body: { type: 'write', changes: [change] } })
     const index = target.state.progress.applied.index + 1
-    loop.add({ target, entries: [{ type: 'normal', term: 5, index, data, context: new Uint8Array(0) }] })
+    loop.add({
+      target,
+      isPaced: false,
+      entries: [{ type: 'normal', term: 5, index, data, context: new Uint8Array(0) }],
+    })
   }
   return { calls, loop, add }
 }
@@ -107,7 +112,11 @@ it('draining the apply loop for one region finishes while another is written con
 it('draining the log writer for one region finishes while another is written continuously', async () => {
   const calls = new HeldCalls()
   const engine = { write: () => calls.hold().then(() => 0) } as Partial<RaftLogEngine> as RaftLogEngine
-  const writer = new LogWriter(engine, { poolSize: 1 }, { onWritten: () => {}, onFailed: () => {} })
+  const writer = new LogWriter(
+    engine,
+    { poolSize: 1, clock: simulatedClock() },
+    { onWritten: () => {}, onFailed: () => {} },
+  )
   const write = (regionId: number) => {
     writer.add([{ type: 'compact', regionId, index: 1 }], () => {})
     writer.flush()

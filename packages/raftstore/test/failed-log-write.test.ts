@@ -1,5 +1,6 @@
 import { NoSpaceError } from '@stratakv/core'
 import { createMemoryRaftLog } from '@stratakv/memory'
+import { simulatedClock } from '@stratakv/testkit'
 import { expect, it, vi } from 'vitest'
 import { LogWriter } from '../src/store/log-writer.ts'
 
@@ -7,7 +8,7 @@ it('writes no later entries of a region after a write of its log has failed', as
   const engine = createMemoryRaftLog()
   vi.spyOn(engine, 'write').mockRejectedValueOnce(new NoSpaceError('/raft'))
   const onFailed = vi.fn()
-  const writer = new LogWriter(engine, { poolSize: 2 }, { onWritten() {}, onFailed })
+  const writer = new LogWriter(engine, { poolSize: 2, clock: simulatedClock() }, { onWritten() {}, onFailed })
   for (const firstIndex of [6, 7]) {
     writer.add([{ type: 'append', regionId: 1, firstIndex, entries: [Uint8Array.of(1)] }], () => {})
     writer.flush()

@@ -2,6 +2,7 @@ import { toHex } from '@stratakv/core/internal'
 import type { Message } from '@stratakv/raft'
 import { newMessage } from '@stratakv/raft/internal'
 import { describe, expect, it } from 'vitest'
+import { unknownStatus } from '../src/peer-message.ts'
 import { decodePeerMessage, encodePeerMessage } from '../src/wire/peer-message-codec.ts'
 import { anyPeerMessage } from './peer-messages.ts'
 
@@ -37,6 +38,13 @@ describe('the wire format of a peer message', () => {
     it(`round-trips: ${message.type}`, () => {
       const all = [
         anyPeerMessage(message),
+        anyPeerMessage(message, { status: { ...unknownStatus, defersSnapshots: true } }),
+        anyPeerMessage(message, {
+          status: {
+            ...unknownStatus,
+            limits: { windowBytes: 0, bytesPerSecond: 1, spareBytesPerSecond: Number.MAX_SAFE_INTEGER },
+          },
+        }),
         anyPeerMessage(message, { isTombstone: true }),
         anyPeerMessage(message, { range: { startKey: new Uint8Array(0), endKey: new Uint8Array(0) } }),
         anyPeerMessage(message, { range: { startKey: Uint8Array.of(1), endKey: Uint8Array.of(2) } }),

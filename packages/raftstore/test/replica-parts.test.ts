@@ -1,5 +1,6 @@
 import { GiB, MiB, type RaftLogChange, type RaftLogEngine, seededRandom } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
+import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { prepareRegions } from '../src/index.ts'
 import { PendingReads } from '../src/replica/pending-reads.ts'
@@ -14,7 +15,7 @@ it('a 3 GiB backlog of Raft log entries is written in batches below the size lim
   const engine = {
     write: async (changes: readonly RaftLogChange[]) => writes.push(changes),
   } as unknown as RaftLogEngine
-  const writer = new LogWriter(engine, { poolSize: 1 }, { onWritten() {}, onFailed() {} })
+  const writer = new LogWriter(engine, { poolSize: 1, clock: simulatedClock() }, { onWritten() {}, onFailed() {} })
   const entries = new Array(32).fill(new Uint8Array(MiB(1)))
   const ids = Array.from({ length: 96 }, (_, at) => at + 1)
   const durable: number[] = []

@@ -1,5 +1,6 @@
 import { FileIoError, NoSpaceError } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
+import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { DiskSpaceGuard, prepareRegions, RaftKv } from '../src/index.ts'
 import { LogWriter } from '../src/store/log-writer.ts'
@@ -67,7 +68,7 @@ describe('an unexpected exception', () => {
     const failures: Error[] = []
     const writer = new LogWriter(
       createMemoryRaftLog(),
-      { poolSize: 1 },
+      { poolSize: 1, clock: simulatedClock() },
       { onWritten() {}, onFailed: (error) => failures.push(error) },
     )
     writer.add([], throwing)

@@ -24,7 +24,7 @@ export function writeSizeBytes(changes: readonly Modify[]): number {
 }
 
 /** The fields of a command that admission control needs. */
-type CommandInfo = Pick<WriteCommand<unknown>, 'name' | 'writeBytes' | 'purpose' | 'firstKey'>
+type CommandInfo = Pick<WriteCommand<unknown>, 'name' | 'kv' | 'writeBytes' | 'purpose' | 'firstKey'>
 
 type ChargeResult = Awaited<ReturnType<WriteAdmission['charge']>>
 
@@ -40,14 +40,14 @@ function invalidDecision(method: 'admit' | 'charge', result: unknown): InvalidAr
 
 /** Decides whether a command may run and when it may write, and counts the commands in flight. */
 export class CommandAdmission {
-  readonly #deps: Pick<CommandSchedulerDeps, 'admission' | 'clock'>
+  readonly #deps: Pick<CommandSchedulerDeps, 'admission' | 'admitReplication' | 'clock'>
   readonly #options: CommandSchedulerOptions
   readonly #metrics: SchedulerMetrics
   #pendingBytes = 0
   #pendingCount = 0
 
   constructor(
-    deps: Pick<CommandSchedulerDeps, 'admission' | 'clock'>,
+    deps: Pick<CommandSchedulerDeps, 'admission' | 'admitReplication' | 'clock'>,
     options: CommandSchedulerOptions,
     metrics: SchedulerMetrics,
   ) {
@@ -111,7 +111,7 @@ export class CommandAdmission {
   }
 
   #checkAdmission(
-    { purpose, writeBytes, firstKey }: CommandInfo,
+    { kv, purpose, writeBytes, firstKey }: CommandInfo,
     isHighPriority: boolean,
     requestSource: string,
   ): AdmissionRejection | 'admitted' {
@@ -119,6 +119,9 @@ export class CommandAdmission {
     if (this.#pendingCount >= maxPendingCommandCount) return { retryAfterMs: 0 }
     if (!isHighPriority && this.#pendingBytes >= pendingWriteThresholdBytes) return { retryAfterMs: 0 }
     if (purpose === 'release') return 'admitted'
+
+    const decision = this.#deps.admitReplication?.(kv.regionId) ?? 'admitted'
+    if (decision !== 'admitted') return decision
     return this.#deps.admission.admit({ requestSource, writeBytes, firstKey, isHighPriority })
   }
 

@@ -1,4 +1,13 @@
-import type { Clock, Instant, Kv, Telemetry, WaiterManager, WriteAdmission } from '@stratakv/core'
+import type {
+  AdmissionRejection,
+  Clock,
+  Instant,
+  Kv,
+  RegionId,
+  Telemetry,
+  WaiterManager,
+  WriteAdmission,
+} from '@stratakv/core'
 import type { CommandEnv } from './command.ts'
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 import type { SlowWriteLog } from './slow-writes.ts'
@@ -6,6 +15,8 @@ import type { SlowWriteLog } from './slow-writes.ts'
 export interface CommandSchedulerDeps extends Pick<CommandEnv, 'checkSafePoint' | 'rawKeys'> {
   readonly kv: Kv
   readonly admission: WriteAdmission
+  /** Asked before `admission`. Rejects a write that its region cannot replicate in time. Default: admits all. */
+  readonly admitReplication?: (regionId: RegionId) => 'admitted' | AdmissionRejection
   readonly clock: Clock
   readonly concurrency: ConcurrencyManager
   readonly telemetry: Telemetry

@@ -24,6 +24,7 @@ import { BatchTsoProvider, type BatchTsoProviderOptions, defaultBatchTsoProvider
 import type { WriteCommand } from './command.ts'
 import { type CommandCounter, createCommandCounter } from './command-counter.ts'
 import { CommandScheduler } from './command-scheduler.ts'
+import type { CommandSchedulerDeps } from './command-scheduler-options.ts'
 import {
   errorAfterWait,
   type LockedKeyResult,
@@ -58,7 +59,7 @@ import type {
 import type { SlowWriteLog } from './slow-writes.ts'
 import { TxnReads } from './txn-reads.ts'
 
-export interface StorageDeps {
+export interface StorageDeps extends Pick<CommandSchedulerDeps, 'admitReplication'> {
   readonly kv: Kv
   readonly apiVersion: ApiVersion
   readonly admission: WriteAdmission

@@ -144,6 +144,13 @@ describe('under flow control', () => {
     expect(charges).toHaveLength(1)
   })
 
+  it.each(Object.entries(normal))('%s is rejected if its region cannot replicate it in time', async (_, request) => {
+    const admitReplication = (regionId: number) =>
+      regionId === context.kv.regionId ? { retryAfterMs: busy.retryAfterMs } : ('admitted' as const)
+    const { storage } = storageOn(undefined, {}, { admitReplication })
+    await expect(request(storage, context)).rejects.toMatchObject(busy)
+  })
+
   const rejectAll = () => {
     const requests: AdmissionRequest[] = []
     admission.onAdmit = (request) => {

@@ -425,9 +425,9 @@ export const plantedBugs: readonly PlantedBug[] = [
         replacement: 'return false',
       },
       {
-        file: 'raftstore/src/store/apply-backlog.ts',
-        find: 'return this.delayMs > maxApplyLagMs',
-        replacement: 'return false',
+        file: 'raftstore/src/store/raft-store.ts',
+        find: ' || this.#backlog.isLong || this.#flow.lagMs > 0',
+        replacement: '',
       },
     ],
     seedOptions: { lasting: true, fault: 'restart with a backlog', roundCount: 1 },
@@ -440,7 +440,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     replacement: '!acceptsEntries',
     extraChanges: [
       {
-        file: 'raftstore/src/replica/replica.ts',
+        file: 'raftstore/src/replica/status-reporter.ts',
         find: 'if (!diskSpace.acceptsEntries) return false',
         replacement: '',
       },

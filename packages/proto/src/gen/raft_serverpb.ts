@@ -972,6 +972,10 @@ export interface RaftMessage {
   isBehind: boolean
   dropsEntries: boolean
   isLogTooLong: boolean
+  bytesPerSecond: number
+  spareBytesPerSecond: number
+  windowBytes: number
+  defersSnapshots: boolean
 }
 
 export const RaftMessage: MessageDefinition<RaftMessage> = {
@@ -993,6 +997,10 @@ export const RaftMessage: MessageDefinition<RaftMessage> = {
     isBehind: init?.isBehind ?? false,
     dropsEntries: init?.dropsEntries ?? false,
     isLogTooLong: init?.isLogTooLong ?? false,
+    bytesPerSecond: init?.bytesPerSecond ?? 0,
+    spareBytesPerSecond: init?.spareBytesPerSecond ?? 0,
+    windowBytes: init?.windowBytes ?? 0,
+    defersSnapshots: init?.defersSnapshots ?? false,
   }),
   encode: (message) => encodeWith(writeRaftMessage, message),
   decode: (bytes, budget) => decodeWith('raft_serverpb.RaftMessage', readRaftMessage, bytes, budget),
@@ -1000,10 +1008,10 @@ export const RaftMessage: MessageDefinition<RaftMessage> = {
   writeTo: writeRaftMessage,
 }
 
-const RaftMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 101, 102, 103, 104]
+const RaftMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 101, 102, 103, 104, 105, 106, 107, 108]
 
 function readRaftMessage(reader: WireReader, end: number, into?: RaftMessage): RaftMessage {
-  const message: RaftMessage = into ?? { regionId: 0, fromPeer: undefined, toPeer: undefined, message: undefined, regionEpoch: undefined, isTombstone: false, startKey: emptyBytes, endKey: emptyBytes, mergeTarget: undefined, extraMsg: undefined, extraCtx: emptyBytes, diskUsage: 0, appliedIndex: 0, isBehind: false, dropsEntries: false, isLogTooLong: false }
+  const message: RaftMessage = into ?? { regionId: 0, fromPeer: undefined, toPeer: undefined, message: undefined, regionEpoch: undefined, isTombstone: false, startKey: emptyBytes, endKey: emptyBytes, mergeTarget: undefined, extraMsg: undefined, extraCtx: emptyBytes, diskUsage: 0, appliedIndex: 0, isBehind: false, dropsEntries: false, isLogTooLong: false, bytesPerSecond: 0, spareBytesPerSecond: 0, windowBytes: 0, defersSnapshots: false }
   while (reader.pos < end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1055,6 +1063,18 @@ function readRaftMessage(reader: WireReader, end: number, into?: RaftMessage): R
       case 832:
         message.isLogTooLong = reader.bool()
         break
+      case 840:
+        message.bytesPerSecond = reader.uint64Number()
+        break
+      case 848:
+        message.spareBytesPerSecond = reader.uint64Number()
+        break
+      case 856:
+        message.windowBytes = reader.uint64Number()
+        break
+      case 864:
+        message.defersSnapshots = reader.bool()
+        break
       default:
         reader.skip(tag, RaftMessageFields)
     }
@@ -1064,6 +1084,22 @@ function readRaftMessage(reader: WireReader, end: number, into?: RaftMessage): R
 }
 
 function writeRaftMessage(writer: WireWriter, message: RaftMessage): void {
+  if (message.defersSnapshots) {
+    writer.bool(message.defersSnapshots)
+    writer.tag(864)
+  }
+  if (message.windowBytes !== 0) {
+    writer.uint64Number(message.windowBytes)
+    writer.tag(856)
+  }
+  if (message.spareBytesPerSecond !== 0) {
+    writer.uint64Number(message.spareBytesPerSecond)
+    writer.tag(848)
+  }
+  if (message.bytesPerSecond !== 0) {
+    writer.uint64Number(message.bytesPerSecond)
+    writer.tag(840)
+  }
   if (message.isLogTooLong) {
     writer.bool(message.isLogTooLong)
     writer.tag(832)

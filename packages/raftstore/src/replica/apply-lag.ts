@@ -13,8 +13,10 @@ export class ApplyLag {
   /** 0 while the follower has applied as much as the leader is known to have. */
   #target: LogIndex = 0
   #targetSetAt: Instant = 0
-  /** True if the last target took too long. A replica that has just been opened must first prove that it is current. */
-  #wasSlow = true
+  /** How long the last target took. */
+  #lastLagMs = 0
+  /** A replica that has just been opened must first prove that it is current. */
+  #isMeasured = false
 
   /** Must be called for each message from the leader, with the applied indexes of both. */
   onLeaderMessage(leaderApplied: LogIndex, applied: LogIndex, now: Instant): void {
@@ -29,18 +31,25 @@ export class ApplyLag {
   }
 
   onApplied(applied: LogIndex, now: Instant): void {
-    this.#wasSlow = now - this.#targetSetAt > maxApplyLagMs
+    this.#lastLagMs = now - this.#targetSetAt
+    this.#isMeasured = true
     this.#setTarget(applied, now)
   }
 
   isBehind(now: Instant): boolean {
-    return this.#wasSlow || (this.#target !== 0 && now - this.#targetSetAt > maxApplyLagMs)
+    return !this.#isMeasured || this.lagMs(now) > maxApplyLagMs
+  }
+
+  lagMs(now: Instant): number {
+    return Math.max(this.#lastLagMs, this.#target === 0 ? 0 : now - this.#targetSetAt)
   }
 
   #setTarget(applied: LogIndex, now: Instant): void {
     const isCurrent = applied >= this.#leaderApplied
     this.#target = isCurrent ? 0 : this.#leaderApplied
     this.#targetSetAt = now
-    if (isCurrent) this.#wasSlow = false
+    if (!isCurrent) return
+    this.#lastLagMs = 0
+    this.#isMeasured = true
   }
 }

@@ -1,28 +1,20 @@
-import type { DownPeer, LogIndex, Peer, PeerId, Region, StoreId } from '@stratakv/core'
+import type { LogIndex, PeerId, StoreId } from '@stratakv/core'
 import { formsQuorum } from '@stratakv/core/internal'
-import type { AsyncReadyNode, Progress } from '@stratakv/raft'
+import type { AsyncReadyNode } from '@stratakv/raft'
 import { type DiskUsage, hasRoomFor, type WriteKind } from '../disk-space-guard.ts'
 import type { PeerStatus } from '../peer-message.ts'
-import type { PeerStorage } from './peer-storage.ts'
+import { FollowerLimits, type FollowerLimitsContext, type LeaderTiming, needsSnapshot } from './follower-limits.ts'
 
 /** The live replica state that {@link Followers} reads. */
-export interface FollowersContext {
-  readonly region: Region
-  readonly meta: Peer
-  readonly node: Pick<AsyncReadyNode, 'progress' | 'lastIndex' | 'pauseReplication' | 'reportSnapshot'>
-  readonly log: Pick<PeerStorage, 'firstIndex'>
-  downPeers(downMs: number): DownPeer[]
+export interface FollowersContext extends FollowerLimitsContext {
+  readonly node: FollowerLimitsContext['node'] &
+    Pick<AsyncReadyNode, 'lastIndex' | 'pauseReplication' | 'reportSnapshot'>
 }
 
 const isConstrained = ({ diskUsage, acceptsEntries }: PeerStatus) => diskUsage !== 'normal' || !acceptsEntries
 const noStores: readonly StoreId[] = []
 /** A follower that had no room for a snapshot is offered the next one after this many ticks, or when it has space. */
 const snapshotBackoffTicks = 30
-
-/** True if the leader's log no longer has the entries that the follower lacks. */
-export function needsSnapshot({ state, next }: Readonly<Progress>, firstIndex: LogIndex): boolean {
-  return state === 'snapshot' || next < firstIndex
-}
 
 /**
  * What a leader knows of its followers beyond Raft's progress: the {@link PeerStatus} in their last responses. It
@@ -33,8 +25,10 @@ export function needsSnapshot({ state, next }: Readonly<Progress>, firstIndex: L
  * because they give it space. (TiKV components/raftstore/src/store/peer.rs, refill_disk_full_peers.)
  */
 export class Followers {
+  readonly limits: FollowerLimits
   readonly #replica: FollowersContext
   readonly #ownDiskUsage: () => DiskUsage
+  /** A follower that has not responded for this long does not count toward a quorum. */
   readonly #responseTimeoutMs: number
   readonly #statuses = new Map<PeerId, PeerStatus>()
   /** The followers that are short of space or accept no entries. Usually none, and then nothing else is evaluated. */
@@ -44,15 +38,16 @@ export class Followers {
   /** The entries up to here may add data. */
   #dataIndex: LogIndex = 0
 
-  /** @param responseTimeoutMs a follower that has not responded for this long does not count toward a quorum */
-  constructor(replica: FollowersContext, ownDiskUsage: () => DiskUsage, responseTimeoutMs: number) {
+  constructor(replica: FollowersContext, ownDiskUsage: () => DiskUsage, timing: LeaderTiming) {
+    this.limits = new FollowerLimits(replica, timing)
     this.#replica = replica
     this.#ownDiskUsage = ownDiskUsage
-    this.#responseTimeoutMs = responseTimeoutMs
+    this.#responseTimeoutMs = timing.electionTicks * timing.baseTickMs
   }
 
   /** Must be called when the replica's role changes. The entries of earlier leaders may be of any kind. */
   reset(): void {
+    this.limits.reset()
     this.#statuses.clear()
     this.#constrained.clear()
     this.#snapshotBackoffs.clear()
@@ -65,6 +60,7 @@ export class Followers {
     if (isConstrained(status)) this.#constrained.add(id)
     else if (this.#constrained.delete(id)) this.#replica.node.pauseReplication(id, false)
     this.#update()
+    this.limits.onResponse(id, status)
   }
 
   /** Tells Raft that a snapshot was not accepted, which makes it send another after the next heartbeat. */
@@ -80,6 +76,7 @@ export class Followers {
     }
     // A follower may have stopped responding.
     this.#update()
+    this.limits.onTick()
   }
 
   /** A hibernating follower does not report that its disk has space again, so assume that it has. */
@@ -124,7 +121,7 @@ export class Followers {
     }
   }
 
-  /** True if the follower has reported that it, or its store, has a backlog to apply. */
+  /** True if the follower has reported that it has a backlog to apply. */
   isBehind(id: PeerId): boolean {
     return this.#statuses.get(id)?.isBehind === true
   }

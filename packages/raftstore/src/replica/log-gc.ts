@@ -1,7 +1,8 @@
 import type { LogIndex, PeerId } from '@stratakv/core'
 import type { AsyncReadyNode, Progress } from '@stratakv/raft'
 import type { ApplyState, MergeState } from '../region-state.ts'
-import { type Followers, type FollowersContext, needsSnapshot } from './followers.ts'
+import { needsSnapshot } from './follower-limits.ts'
+import type { Followers, FollowersContext } from './followers.ts'
 import type { PeerStorage } from './peer-storage.ts'
 
 export interface LogGcOptions {
@@ -116,7 +117,8 @@ export class RaftLogGc {
     for (const [id, follower] of this.#followers) {
       const isDown = down.some(({ peer }) => peer.id === id)
       // It will need a snapshot anyway, and is not about to get one.
-      const isBeyondLog = needsSnapshot(follower, log.firstIndex()) && (isDown || follower.isReplicationPaused)
+      const isWithheld = follower.isReplicationPaused || (!follower.allowsSnapshot && follower.state !== 'snapshot')
+      const isBeyondLog = needsSnapshot(follower, log.firstIndex()) && (isDown || isWithheld)
       const isLeftBehind = isBeyondLog || (isForced && (isDown || !this.#keepsUp(id, follower)))
       if (!isLeftBehind) index = Math.min(index, follower.match)
     }

@@ -12,7 +12,7 @@ export interface PeerTrackerContext extends SenderContext {
   readonly isHibernating: boolean
   readonly log: Pick<PeerStorage, 'firstIndex'>
   readonly node: AsyncReadyNode
-  readonly followers: Pick<Followers, 'isBehind'>
+  readonly followers: Pick<Followers, 'isBehind' | 'limits'>
 }
 
 export interface PeerTrackerDeps {
@@ -29,7 +29,7 @@ export class PeerTracker {
   readonly #activity = new PeerActivity()
   /** The peers passed to `watchUnhealthy`. */
   #unhealthy = noPeers
-  #onRecovered = () => {}
+  #onChanged: (() => void) | undefined
   /** The peers that `wakeUpLaterPeers` has contacted since the last `wakeUpAll`. */
   #laterPeers = noPeers
 
@@ -63,19 +63,24 @@ export class PeerTracker {
   }
 
   /**
-   * Leader only: watches peers that were reported as down or pending. Calls `onRecovered` once, when the first of them
-   * has responded and is not pending. Replaces the previous watch.
+   * Leader only: watches peers that were reported as down or pending. Calls `onChanged` once, when the first of them
+   * has responded and is not pending, or when flow control has left another behind. Replaces the previous watch.
    */
-  watchUnhealthy(unhealthy: readonly Peer[], onRecovered: () => void): void {
+  watchUnhealthy(unhealthy: readonly Peer[], onChanged: () => void): void {
     this.#unhealthy = unhealthy.length === 0 ? noPeers : new Set(unhealthy.map(({ id }) => id))
-    this.#onRecovered = onRecovered
+    this.#onChanged = onChanged
   }
 
   /** Leader only: must be called after Raft has stepped a message from this peer. */
   onResponse(id: PeerId): void {
-    if (!this.#unhealthy.has(id) || this.#isPending(id)) return
+    const hasChanged = this.#unhealthy.has(id)
+      ? !this.#isPending(id)
+      : this.#replica.followers.limits.isOverloaded(id) && this.#isPending(id)
+    if (!hasChanged) return
+    const onChanged = this.#onChanged
     this.#unhealthy = noPeers
-    this.#onRecovered()
+    this.#onChanged = undefined
+    onChanged?.()
   }
 
   /** Marks the peers on an unreachable store as disconnected, and returns them. */

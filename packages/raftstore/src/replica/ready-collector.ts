@@ -17,11 +17,12 @@ export interface ReadyContext extends SenderContext {
   readonly log: PeerStorage
   readonly node: AsyncReadyNode
   readonly peerTracker: PeerTracker
-  reportStatus(): PeerStatus
+  readonly status: { report(): PeerStatus }
 }
 
 export interface ReadyCollectorDeps {
   readonly reads: ReplicaReads
+  readonly send: (message: PeerMessage) => void
   /** Called when the replica's role or leader changes. */
   readonly onRoleChange: (role: RaftRole) => void
 }
@@ -70,7 +71,13 @@ export class ReadyCollector {
     const { node, log } = this.#replica
     if (!node.hasReady) return undefined
     // A snapshot replaces the replica's log and data, so no other Ready of this replica may be in flight.
-    if (this.#isApplyingSnapshot || (node.pendingSnapshot !== undefined && !isIdle())) return undefined
+    if (this.#isApplyingSnapshot || (node.pendingSnapshot !== undefined && !isIdle())) {
+      // That can take longer than an election timeout, and the leader may need this replica for its quorum.
+      const responses = node.takeHeartbeatResponses()
+      for (const message of this.#peerMessages(responses, this.#replica.status.report())) this.#deps.send(message)
+      return undefined
+    }
+
     const { reads, onRoleChange } = this.#deps
     const ready = node.ready()
     // A snapshot sent by an earlier leader may still be in flight. Its index is unknown, so use the new leader's last
@@ -99,9 +106,10 @@ export class ReadyCollector {
       changes.push({ type: 'put', regionId, key: peerIdKey, value: encodePeerId(meta.id) })
     }
     const status =
-      ready.messages.length + ready.persistedMessages.length === 0 ? undefined : this.#replica.reportStatus()
+      ready.messages.length + ready.persistedMessages.length === 0 ? undefined : this.#replica.status.report()
     // These messages are sent when the snapshot has been applied.
-    const laterStatus = status && snapshot ? { ...status, appliedIndex: snapshot.index, isBehind: false } : status
+    const laterStatus =
+      status && snapshot ? { ...status, appliedIndex: snapshot.index, isBehind: false, defersSnapshots: false } : status
     return {
       changes,
       messages: this.#peerMessages(ready.messages, status),

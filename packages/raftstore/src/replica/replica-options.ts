@@ -1,5 +1,6 @@
 import type { Clock, LogIndex, RaftLogChange, Random } from '@stratakv/core'
 import type { ReplicaReadGuard } from '@stratakv/core/internal'
+import type { ReplicationLimits } from '@stratakv/flow-control/internal'
 import type { ConfChangeCodec, Entry, Snapshot } from '@stratakv/raft'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
 import type { DiskSpaceGuard } from '../disk-space-guard.ts'
@@ -10,15 +11,22 @@ import type { ReadEntries } from './peer-storage.ts'
 
 /** The entries of all regions that a store has yet to apply. */
 export interface StoreBacklog {
-  /** How long the oldest entry has been waiting. */
+  /** How long the oldest entry had been waiting at the last tick. */
   readonly delayMs: number
-  /** True if entries wait so long to be applied that a new leader on this store could not serve reads. */
-  readonly isLong: boolean
   /** A follower with more committed entries to apply than this accepts no further ones. */
   readonly maxRegionBytes: number
 }
 
+/** What the flow control of replication lets a store's followers accept. */
+export interface StoreFlow {
+  /** Set while the store is overloaded. */
+  readonly limits: ReplicationLimits | undefined
+  /** An overloaded store takes one snapshot at a time. */
+  readonly defersSnapshots: boolean
+}
+
 export interface ReplicaDeps {
+  readonly flow: StoreFlow
   readonly diskSpace: DiskSpaceGuard
   readonly backlog: StoreBacklog
   readonly clock: Clock

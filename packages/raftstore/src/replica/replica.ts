@@ -33,14 +33,13 @@ import type { ApplyState, LogPosition, MergeState, RegionState } from '../region
 import { isSoleVoter } from '../region-voters.ts'
 import type { KeySampler } from '../worker/key-sampler.ts'
 import type { QueryCounter } from '../worker/query-counter.ts'
-import { ApplyLag, maxApplyLagMs } from './apply-lag.ts'
+import { maxApplyLagMs } from './apply-lag.ts'
 import { checkCommand, isForwardable } from './command-checks.ts'
 import { createRaftNode } from './create-raft-node.ts'
 import { Followers } from './followers.ts'
 import { Handover } from './handover.ts'
 import type { LoadedReplica } from './load-replica.ts'
 import { type LogGcOptions, type LogGcUrgency, RaftLogGc } from './log-gc.ts'
-import { createExtraMessage } from './outgoing-message.ts'
 import { PeerStorage } from './peer-storage.ts'
 import { PeerTracker } from './peer-tracker.ts'
 import { Proposer } from './proposer.ts'
@@ -48,6 +47,7 @@ import { ReadyCollector } from './ready-collector.ts'
 import { ReplicaHibernation } from './replica-hibernation.ts'
 import type { ReplicaDeps, ReplicaOptions, ReplicaReady } from './replica-options.ts'
 import { ReplicaReads } from './replica-reads.ts'
+import { StatusReporter } from './status-reporter.ts'
 import { Waiters } from './waiters.ts'
 
 /**
@@ -70,9 +70,7 @@ export class Replica {
   readonly followers: Followers
   /** Set by the store. See `PeerStatus.isLogTooLong`. */
   isLogTooLong = false
-  readonly #applyLag = new ApplyLag()
-  /** What this replica has last said about itself. */
-  #reportedStatus = unknownStatus
+  readonly status: StatusReporter
   readonly reads: ReplicaReads
   readonly hibernation: ReplicaHibernation
   #leaderTerm: Term | undefined
@@ -141,7 +139,8 @@ export class Replica {
     this.peerTracker = new PeerTracker(this, deps)
     const electionTimeoutMs = options.electionTicks * options.baseTickMs
     this.#electionTimeoutMs = electionTimeoutMs
-    this.followers = new Followers(this, () => deps.diskSpace.usage, electionTimeoutMs)
+    this.followers = new Followers(this, () => deps.diskSpace.usage, options)
+    this.status = new StatusReporter(this, deps)
     this.#logGc = new RaftLogGc(this, electionTimeoutMs)
     this.hibernation = new ReplicaHibernation(this, deps, options)
     const confState = confStateOfRegion(region)
@@ -168,6 +167,7 @@ export class Replica {
     this.reads = new ReplicaReads(this, this.#proposer, deps, options)
     this.#readyCollector = new ReadyCollector(this, progress.applied.index, {
       reads: this.reads,
+      send: deps.send,
       onRoleChange: (role) => this.#changeRole(role),
     })
     this.#handover = new Handover(this, deps)
@@ -286,43 +286,15 @@ export class Replica {
     this.#successorIndex ??= this.node.lastIndex
     const index = this.#successorIndex
     const successor = this.peerTracker.others.find(
-      ({ id, role }) => role === 'voter' && this.followers.canTakeOver(id, index),
+      ({ id, role }) =>
+        role === 'voter' && this.followers.canTakeOver(id, index) && !this.followers.limits.isOverloaded(id),
     )
     if (successor !== undefined) this.transferLeader(successor.id).catch(() => {})
   }
 
-  /** Returns what this replica says about itself in the messages that it is about to send. */
-  reportStatus(): PeerStatus {
-    const { diskSpace, backlog } = this.#deps
-    const { isLeader, isLogTooLong } = this
-    this.#reportedStatus = {
-      appliedIndex: this.progress.applied.index,
-      isBehind: !isLeader && (this.isBehind || backlog.isLong),
-      acceptsEntries: isLeader || this.#acceptsEntries,
-      diskUsage: diskSpace.usage,
-      isLogTooLong,
-    }
-    return this.#reportedStatus
-  }
-
   /** True if the replica has not applied what its leader applied a while ago, or has had no leader since it was opened. */
   get isBehind(): boolean {
-    if (this.isLeader) return !this.hasAppliedCurrentTerm
-    return !this.hasData || this.#applyLag.isBehind(this.#deps.clock.now())
-  }
-
-  /**
-   * A follower keeps unapplied entries in memory and in its log, and only applying a CompactLog shortens that. So
-   * without this limit, one that applies slowly would grow without bound.
-   */
-  get #acceptsEntries(): boolean {
-    const { diskSpace, backlog } = this.#deps
-    if (!diskSpace.acceptsEntries) return false
-    const applied = this.progress.applied.index
-    const { maxRegionBytes } = backlog
-    if (this.log.bytesBetween(applied, this.log.lastIndex()) <= maxRegionBytes) return true
-    // Uncommitted entries do not count, because committing them may take a further entry.
-    return this.log.bytesBetween(applied, this.node.status.committed) <= maxRegionBytes
+    return this.isLeader ? !this.hasAppliedCurrentTerm : this.status.isBehind
   }
 
   /** Wakes up the replica. Must be called for each request to it. */
@@ -377,15 +349,14 @@ export class Replica {
     }
     if (type !== 'append' && type !== 'heartbeat') return true
 
-    const { clock, diskSpace } = this.#deps
-    this.#applyLag.onLeaderMessage(status.appliedIndex ?? 0, this.progress.applied.index, clock.now())
+    this.status.onLeaderMessage(status)
     let payloadBytes = 0
     for (const { data } of entries) payloadBytes += data.length
     // A new leader serves no reads until its empty entry is committed.
     if (payloadBytes === 0) return true
     // The leader learns of it from the next response, and then sends no more.
-    if (!this.#acceptsEntries) return false
-    diskSpace.recordWrite(payloadBytes)
+    if (!this.status.acceptsEntries) return false
+    this.#deps.diskSpace.recordWrite(payloadBytes)
     return true
   }
 
@@ -589,7 +560,7 @@ export class Replica {
     this.#readyCollector.onSnapshotApplied(position.index)
     this.#proposer.onSnapshotApplied(position)
     this.reads.onApplied(position.index)
-    this.#reportProgress(position.index)
+    this.status.onApplied(position.index)
   }
 
   /** Must be called, in log order, when entries have been applied to the engine. */
@@ -617,23 +588,9 @@ export class Replica {
     }
     this.reads.onApplied(index)
     this.#logGc.onApplied()
-    this.#reportProgress(index)
+    this.status.onApplied(index)
     if (this.hasAppliedCurrentTerm) this.#leadershipWaiters.resolve()
     this.#deps.notifyReady()
-  }
-
-  #reportProgress(applied: LogIndex): void {
-    if (this.#applyLag.isAwaited(applied)) this.#applyLag.onApplied(applied, this.#deps.clock.now())
-    const { isBehind, acceptsEntries } = this.#reportedStatus
-    const hasRecovered = acceptsEntries
-      ? isBehind && !this.isBehind && !this.#deps.backlog.isLong
-      : this.#acceptsEntries
-    if (!hasRecovered) return
-
-    // A quorum or an operator may be waiting for this replica, so the leader should not wait until its next heartbeat.
-    this.#reportedStatus = unknownStatus
-    const { leader } = this
-    if (leader !== undefined && !this.isLeader) this.#deps.send(createExtraMessage(this, leader, 'wake-up'))
   }
 
   /**

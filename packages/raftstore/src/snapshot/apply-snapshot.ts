@@ -16,7 +16,17 @@ import { encodeApplyState, encodeEpoch, encodeRaftState, encodeRegionState, raft
 import type { SnapshotFileStore, SnapshotKey } from './snapshot-file-store.ts'
 import { pairBytes, snapshotColumnFamilies } from './snapshot-format.ts'
 
+/** Writes the data of snapshots to the engine, as fast as flow control allows. */
+export interface SnapshotWriter {
+  /** A lower size limit than usual for the next batch, or `Infinity`. */
+  readonly snapshotBatchBytes: number
+  /** Not synced. Calls must not overlap. */
+  writeSnapshotBatch(batch: readonly KeyChange[], bytes: number): Promise<void>
+}
+
 export interface ApplySnapshotDeps {
+  /** Default: no flow control, as during startup. */
+  readonly snapshotWriter?: SnapshotWriter
   readonly engine: KvEngine
   readonly logEngine: RaftLogEngine
   readonly snapshotFiles: SnapshotFileStore
@@ -41,6 +51,11 @@ export interface ReplacedRegion {
 
 /** Approximate size limit of one batch written to the engine. */
 const maxBatchBytes = 1024 * 1024
+
+const directWriter = (engine: KvEngine): SnapshotWriter => ({
+  snapshotBatchBytes: Number.POSITIVE_INFINITY,
+  writeSnapshotBatch: (batch) => engine.write(batch, { sync: false }),
+})
 
 /**
  * Replaces a replica's data and log with a Raft snapshot. `oldRegion` is this store's previous metadata for the region,
@@ -133,7 +148,7 @@ export async function finishSnapshot(
 
 /** Copies a snapshot's file into the engine. Not synced. @throws RAFTSTORE_SNAPSHOT_CORRUPTION */
 async function writeData(
-  { engine, snapshotFiles }: ApplySnapshotDeps,
+  { engine, snapshotFiles, snapshotWriter = directWriter(engine) }: ApplySnapshotDeps,
   snapshotKey: SnapshotKey,
   region: Region,
 ): Promise<void> {
@@ -143,13 +158,13 @@ async function writeData(
     for (const pair of pairs) {
       batch.push({ type: 'put', cf, key: dataKey(pair.key), value: pair.value })
       bytes += pairBytes(pair)
+      if (bytes < Math.min(maxBatchBytes, snapshotWriter.snapshotBatchBytes)) continue
+      await snapshotWriter.writeSnapshotBatch(batch, bytes)
+      batch = []
+      bytes = 0
     }
-    if (bytes < maxBatchBytes) continue
-    await engine.write(batch, { sync: false })
-    batch = []
-    bytes = 0
   }
-  if (batch.length > 0) await engine.write(batch, { sync: false })
+  if (batch.length > 0) await snapshotWriter.writeSnapshotBatch(batch, bytes)
 }
 
 /** Deletes all data in the range. Not synced. */

@@ -25,6 +25,7 @@ export class ApplyBacklog implements StoreBacklog {
   #catchingUp: Replica[] = []
   /** Each backlogged region's share of the total; Infinity while the total is within its limit. */
   #shareBytes = Number.POSITIVE_INFINITY
+  #delayMs = 0
 
   constructor(deps: ApplyBacklogDeps, electionTimeoutMs: number) {
     this.#deps = deps
@@ -38,11 +39,12 @@ export class ApplyBacklog implements StoreBacklog {
   }
 
   get delayMs(): number {
-    return this.#deps.applyLoop.delayMs
+    return this.#delayMs
   }
 
+  /** True if entries wait so long to be applied that a new leader on this store could not serve reads. */
   get isLong(): boolean {
-    return this.delayMs > maxApplyLagMs
+    return this.#deps.applyLoop.delayMs > maxApplyLagMs
   }
 
   get maxRegionBytes(): number {
@@ -67,7 +69,9 @@ export class ApplyBacklog implements StoreBacklog {
 
   /** Call it periodically. */
   update(): void {
-    const { replicas, logGc } = this.#deps
+    const { replicas, logGc, applyLoop } = this.#deps
+    this.#delayMs = applyLoop.delayMs
+
     let totalBytes = 0
     let regionCount = 0
     for (const { log, progress } of replicas.values()) {

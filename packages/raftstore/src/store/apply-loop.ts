@@ -1,4 +1,4 @@
-import type { Clock, Instant, KeyChange, KvEngine, RegionId } from '@stratakv/core'
+import type { Clock, Instant, KeyChange, KvEngine, RegionId, Timer } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import type { ConfChangeCodec, Entry } from '@stratakv/raft'
 import {
@@ -18,7 +18,22 @@ import { type DeletedKeys, estimateDeletion } from './space-reclaimer.ts'
 interface ApplyTask {
   readonly target: ApplyDelegate
   readonly entries: readonly Entry[]
+  /** True for a follower's entries, which have not passed this store's admission. They wait for the {@link ApplyPacer}. */
+  readonly isPaced: boolean
 }
+
+/** Keeps the entries of followers from stalling the engine. */
+export interface ApplyPacer {
+  /** 0 if paced entries may be staged now. Otherwise, the time after which to ask again. */
+  readonly waitMs: number
+  /** Called when paced entries are staged. */
+  charge(bytes: number): void
+  /** Called when any entries have reached the engine. */
+  onApplied(bytes: number): void
+}
+
+/** The fraction of a batch that a region may stage in one turn. */
+const quantumFraction = 1 / 16
 
 interface SequencedTask extends ApplyTask {
   /** Sequence number. The tasks of one replica are completed in this order. */
@@ -35,6 +50,7 @@ interface StagedTask {
   readonly addedAt: Instant
   /** At least one entry, unless the task only starts `deletion`. */
   readonly staged: readonly AppliedEntry[]
+  readonly bytes: number
   readonly deletion?: BackgroundDeletion
 }
 
@@ -77,6 +93,7 @@ export interface MergeCandidate {
 export interface ApplyLoopDeps {
   readonly clock: Clock
   readonly engine: KvEngine
+  readonly pacer: ApplyPacer
   readonly confChangeCodec: ConfChangeCodec
   readonly onFailed: (error: Error) => void
   readonly reserveSplit: ApplyContext['reserveSplit']
@@ -103,6 +120,9 @@ export interface ApplyLoopOptions {
  * 2. When `flush` is called, the staged changes are written to the engine, one batch at a time. Each batch includes the
  *    apply state of its regions.
  *
+ * Regions whose entries do not fit into the next batch take turns. A region with little to apply joins even a full
+ * batch, so it waits for two batches at most, whatever backlog the others have.
+ *
  * Most batches are not synced. After a crash the engine may lack them, and their entries are applied again: the Raft
  * log keeps an entry until its changes are durable in the engine. A batch is synced if it changes region metadata, as
  * splits and merges do.
@@ -119,7 +139,15 @@ export class ApplyLoop {
   readonly #onDeleted: ApplyLoopDeps['onDeleted']
   readonly #maxBatchBytes: number
   readonly #onFailed: (error: Error) => void
-  #queue: SequencedTask[] = []
+  readonly #pacer: ApplyPacer
+  readonly #quantumBytes: number
+  /** The tasks that are not staged yet, by replica, in the order of their next turns. No list is empty. */
+  readonly #queues = new Map<ApplyDelegate, SequencedTask[]>()
+  /** What each replica has staged since the next batch became full. */
+  readonly #excessBytes = new Map<ApplyDelegate, number>()
+  #pacingTimer: Timer | undefined
+  /** The tasks up to this sequence number are not paced, because `drained` waits for them. */
+  #drainedSequence = 0
   #staged: StagedTask[] = []
   /** The tasks of the batch that is being written to the engine. */
   #inFlight: readonly StagedTask[] = []
@@ -152,22 +180,42 @@ export class ApplyLoop {
     this.#context = { confChangeCodec, getMergeSource, reserveSplit: deps.reserveSplit }
     this.#onFailed = onFailed
     this.#maxBatchBytes = maxBatchBytes
+    this.#quantumBytes = maxBatchBytes * quantumFraction
+    this.#pacer = deps.pacer
   }
 
   /**
-   * Adds committed entries. They are staged before this method returns, unless a full batch is already waiting. They
-   * are written to the engine after the next `flush`.
+   * Adds committed entries. They are staged before this method returns, unless a full batch is already waiting or they
+   * are paced. They are written to the engine after the next `flush`.
    */
-  add({ target, entries }: ApplyTask): void {
+  add({ target, entries, isPaced }: ApplyTask): void {
     if (this.#isFailed) return
-    this.#queue.push({ target, entries, sequence: ++this.#addedCount, addedAt: this.#clock.now() })
+    const task = { target, entries, isPaced, sequence: ++this.#addedCount, addedAt: this.#clock.now() }
+    const waiting = this.#queues.get(target) ?? this.#deletions.get(target)?.tasks
+    if (waiting !== undefined) {
+      waiting.push(task)
+      return
+    }
+
+    try {
+      const hasRoom = this.#stagedBytes < this.#maxBatchBytes
+      const mayStage = !this.#mustWait(task) && (hasRoom ? this.#queues.size === 0 || !isPaced : this.#takeExcess(task))
+      if (mayStage)
+        this.#takeTurn(target, [task], hasRoom ? this.#maxBatchBytes - this.#stagedBytes : this.#quantumBytes)
+      else this.#queues.set(target, [task])
+    } catch (error) {
+      this.#fail(error as Error)
+    }
     this.#stage()
   }
 
   /** How long the oldest entry has been waiting to reach the engine. Entries behind a range deletion do not count. */
   get delayMs(): number {
-    const oldest = this.#inFlight[0] ?? this.#staged[0] ?? this.#queue[0]
-    return oldest === undefined ? 0 : this.#clock.now() - oldest.addedAt
+    const now = this.#clock.now()
+    let oldestAt = now
+    for (const { addedAt } of [...this.#inFlight, ...this.#staged]) oldestAt = Math.min(oldestAt, addedAt)
+    for (const tasks of this.#queues.values()) oldestAt = Math.min(oldestAt, tasks[0]!.addedAt)
+    return now - oldestAt
   }
 
   /** True if entries have been staged since the last `flush`. */
@@ -197,8 +245,11 @@ export class ApplyLoop {
     const lastSequence = this.#addedCount
     const isAwaited = (task: SequencedTask | StagedTask) =>
       task.sequence <= lastSequence && (target === undefined || task.target === target)
+    this.#drainedSequence = lastSequence
+    this.#stage()
+
     while (!this.#isFailed) {
-      if ([this.#inFlight, this.#staged, this.#queue].some((tasks) => tasks.some(isAwaited))) {
+      if ([this.#inFlight, this.#staged, ...this.#queues.values()].some((tasks) => tasks.some(isAwaited))) {
         this.flush()
         await this.#waitForCurrentBatch()
         continue
@@ -244,28 +295,60 @@ export class ApplyLoop {
   #fail(error: Error): void {
     if (this.#isFailed) return
     this.#isFailed = true
-    this.#queue = []
+    this.#queues.clear()
+    this.#pacingTimer?.cancel()
     this.#staged = []
     this.#onFailed(error)
   }
 
-  /** Stages tasks until the next batch is full. */
+  #mustWait({ isPaced, sequence }: SequencedTask): boolean {
+    return isPaced && sequence > this.#drainedSequence && this.#pacer.waitMs > 0
+  }
+
+  /** True if the task may join the full batch. That lets it grow to twice its size. */
+  #takeExcess({ target, entries }: SequencedTask): boolean {
+    const bytes = entries.reduce((sum, { data }) => sum + data.length, this.#excessBytes.get(target) ?? 0)
+    if (bytes > this.#quantumBytes || this.#stagedBytes >= 2 * this.#maxBatchBytes) return false
+    this.#excessBytes.set(target, bytes)
+    return true
+  }
+
+  /** Stages queued tasks until the next batch is full. */
   #stage(): void {
+    if (this.#queues.size === 0) return
     try {
-      while (this.#queue.length > 0 && this.#stagedBytes < this.#maxBatchBytes) this.#stageNext()
+      // A replica with tasks left is added again, so the loop returns to it after the others.
+      for (const [target, tasks] of this.#queues) {
+        if (this.#stagedBytes >= this.#maxBatchBytes) return
+        if (this.#mustWait(tasks[0]!)) continue
+        this.#queues.delete(target)
+        this.#takeTurn(target, tasks, this.#quantumBytes)
+      }
     } catch (error) {
       this.#fail(error as Error)
     }
+
+    this.#pacingTimer?.cancel()
+    if (this.#queues.size === 0) return
+    this.#pacingTimer = this.#clock.after(this.#pacer.waitMs, () => {
+      this.#stage()
+      this.flush()
+    })
   }
 
-  #stageNext(): void {
-    const { target, entries, sequence, addedAt, isDeleted = false } = this.#queue[0]!
-    const running = this.#deletions.size === 0 ? undefined : this.#deletions.get(target)
-    if (running !== undefined) {
-      running.tasks.push(this.#queue.shift()!)
-      return
-    }
+  /** Stages at least one entry, and further ones up to `maxBytes`. Queues the rest. */
+  #takeTurn(target: ApplyDelegate, tasks: SequencedTask[], maxBytes: number): void {
+    const endBytes = this.#stagedBytes + maxBytes
+    do this.#stageNext(tasks, endBytes)
+    while (tasks.length > 0 && this.#stagedBytes < endBytes)
+    if (tasks.length > 0) this.#queues.set(target, tasks)
+  }
+
+  /** Stages entries of the first task until the batch has `endBytes`, and removes them from `tasks`. */
+  #stageNext(tasks: SequencedTask[], endBytes: number): void {
+    const { target, entries, isPaced, sequence, addedAt, isDeleted = false } = tasks[0]!
     const ackEarly = this.#shouldAckEarly()
+    const startBytes = this.#stagedBytes
     const staged: AppliedEntry[] = []
     for (const entry of target.isMerged ? [] : entries) {
       const result = applyEntry(target.state, entry, this.#context, target.getProposedCommand(entry))
@@ -273,7 +356,7 @@ export class ApplyLoop {
       if (mutations.length > 0 && mutations.every(isRangeDeletion)) {
         if (staged.length > 0) break
         if (!isDeleted) {
-          this.#pause(this.#queue.shift()!, mutations)
+          this.#pause(tasks.shift()!, tasks.splice(0), mutations)
           return
         }
         this.#completedDeletions.add(result)
@@ -283,22 +366,27 @@ export class ApplyLoop {
       this.#stagedBytes += entry.data.length
       this.#isUrgent ||= !ackEarly || !isDataOnlyWrite(result)
       staged.push(result)
-      if (isLastOfBatch(result) || this.#stagedBytes >= this.#maxBatchBytes) break
+      if (isLastOfBatch(result) || this.#stagedBytes >= endBytes) break
     }
-    if (target.isMerged || staged.length === entries.length) this.#queue.shift()
-    else this.#queue[0] = { target, sequence, addedAt, entries: entries.slice(staged.length) }
+
+    if (target.isMerged || staged.length === entries.length) tasks.shift()
+    else tasks[0] = { target, entries: entries.slice(staged.length), isPaced, sequence, addedAt }
     if (staged.length === 0) return
-    this.#staged.push({ target, sequence, addedAt, staged })
+
+    const bytes = this.#stagedBytes - startBytes
+    if (isPaced) this.#pacer.charge(bytes)
+    this.#staged.push({ target, sequence, addedAt, staged, bytes })
     this.#stagedCount++
     if (ackEarly) target.onStaged(staged)
   }
 
   /** The deletion starts as part of the next batch, so that the engine orders it after the changes staged so far. */
-  #pause(task: SequencedTask, ranges: readonly RangeDeletion[]): void {
+  #pause(task: SequencedTask, later: readonly SequencedTask[], ranges: readonly RangeDeletion[]): void {
     const { target, sequence, addedAt } = task
-    const deletion: BackgroundDeletion = { type: 'background', target, ranges, tasks: [{ ...task, isDeleted: true }] }
+    const tasks = [{ ...task, isDeleted: true }, ...later]
+    const deletion: BackgroundDeletion = { type: 'background', target, ranges, tasks }
     this.#deletions.set(target, deletion)
-    this.#staged.push({ target, sequence, addedAt, staged: [], deletion })
+    this.#staged.push({ target, sequence, addedAt, staged: [], bytes: 0, deletion })
     this.#stagedCount++
     this.#isUrgent = true
   }
@@ -309,7 +397,10 @@ export class ApplyLoop {
       if (this.#isFailed) return
       this.#deletions.delete(target)
       const addedAt = this.#clock.now()
-      this.#queue.unshift(...tasks.map((task) => ({ ...task, addedAt })))
+      this.#queues.set(
+        target,
+        tasks.map((task) => ({ ...task, addedAt })),
+      )
       this.#stage()
       this.flush()
     } catch (error) {
@@ -328,6 +419,7 @@ export class ApplyLoop {
     const batch = this.#staged.splice(0, boundaryIndex < 0 ? this.#staged.length : boundaryIndex + 1)
     if (this.#staged.length > 0) return batch
     this.#stagedBytes = 0
+    if (this.#excessBytes.size > 0) this.#excessBytes.clear()
     this.#isUrgent = false
     return batch
   }
@@ -358,7 +450,8 @@ export class ApplyLoop {
     await written
     this.#inFlight = []
     this.#appliedCount += batch.length
-    for (const { target, staged } of applied) {
+    for (const { target, staged, bytes } of applied) {
+      this.#pacer.onApplied(bytes)
       this.#reportDeletes(staged)
       target.onApplied(staged)
     }

@@ -15,7 +15,7 @@ import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import type { CommitLatencyHistogram } from '../replica/commit-latency-histogram.ts'
 import type { LoadedReplica } from '../replica/load-replica.ts'
 import { Replica } from '../replica/replica.ts'
-import type { StoreBacklog } from '../replica/replica-options.ts'
+import type { StoreBacklog, StoreFlow } from '../replica/replica-options.ts'
 import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import { initialTerm } from '../state-records.ts'
 import type { ApplyScheduler } from './apply-scheduler.ts'
@@ -32,6 +32,7 @@ export interface StoreContext {
   readonly replicas: ReplicaTable
   readonly diskSpace: DiskSpaceGuard
   readonly backlog: StoreBacklog
+  readonly flow: StoreFlow
   readonly poller: RaftPoller
   readonly applyScheduler: ApplyScheduler
   readonly observers: RegionObservers
@@ -59,6 +60,7 @@ export function createReplica(
     replicas,
     diskSpace,
     backlog,
+    flow,
     poller,
     applyScheduler,
     observers,
@@ -80,6 +82,7 @@ export function createReplica(
       random,
       diskSpace,
       backlog,
+      flow,
       confChangeCodec: eraftConfChangeCodec,
       commitLatencyHistogram,
       limits: {

@@ -1,6 +1,7 @@
 import type { StoreId } from '@stratakv/core'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'
 import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
+import { initialTerm } from '../state-records.ts'
 import { createMergedMessage, createStalePeerResponse, createTombstoneMessage, routeMessage } from './message-route.ts'
 import type { ReplicaLifecycle } from './replica-lifecycle.ts'
 import type { ReplicaTable } from './replica-table.ts'
@@ -86,9 +87,13 @@ export class Inbox {
    * True if a replica may be created for the message. It must be an initial message, which carries the region's range.
    * No other local region may overlap that range, so that two regions never own the same key.
    */
-  #mayCreate({ regionId, to, range, isTombstone }: PeerMessage): boolean {
+  #mayCreate({ regionId, to, range, isTombstone, message }: PeerMessage): boolean {
     const { replicas } = this.#deps
     if (range === undefined || isTombstone || replicas.isRemoved(regionId, to)) return false
-    return findCreationBlocker({ id: regionId, ...range }, replicas) === undefined
+    const blocker = findCreationBlocker({ id: regionId, ...range }, replicas)
+    // Every region begins with an election. A later one means that it has lost its leader, and maybe its quorum.
+    if (blocker !== undefined && message.type === 'pre-vote' && message.term > initialTerm + 1)
+      blocker.status.blocksElection = true
+    return blocker === undefined
   }
 }

@@ -95,14 +95,15 @@ function transferAll(
 }
 
 /**
- * Picks round-robin, so that no single store receives all leaders. Stores that are short of space or were recently down
- * are skipped, because the former reject writes, and clients back off from the latter for up to several seconds. If that
- * leaves none, picks the one that has been up the longest.
+ * Picks round-robin, so that no single store receives all leaders. It skips stores that are short of space or overloaded,
+ * and those that were recently down, from which clients back off for up to several seconds. If that leaves none, picks
+ * the one that has been up the longest.
  */
 function pickTransferee(replica: Replica, ready: readonly PeerId[], now: Instant, roundRobinIndex: number): PeerId {
   const { peerTracker, followers } = replica
   const withSpace = ready.filter((id) => !followers.isShortOfSpace(id))
-  const candidates = withSpace.length > 0 ? withSpace : ready
+  const unloaded = withSpace.filter((id) => !followers.limits.isOverloaded(id))
+  const candidates = [unloaded, withSpace].find(({ length }) => length > 0) ?? ready
   const stable = candidates.filter((id) => now - peerTracker.reachableSince(id) >= stableUptimeMs)
   if (stable.length > 0) return stable[roundRobinIndex % stable.length]!
   return candidates.toSorted((left, right) => peerTracker.reachableSince(left) - peerTracker.reachableSince(right))[0]!

@@ -1,4 +1,4 @@
-import type { KvEngine, RaftLogEngine, RegionId } from '@stratakv/core'
+import type { KvEngine, RaftLogChange, RaftLogEngine, RegionId } from '@stratakv/core'
 import { raftLogMismatchError } from '../errors.ts'
 import { storeIdentKey } from '../keys.ts'
 import { decodeStoreIdent, encodeStoreIdent } from '../state-records.ts'
@@ -9,6 +9,9 @@ import { decodeStoreIdent, encodeStoreIdent } from '../state-records.ts'
  */
 const storeIdentRegionId: RegionId = 0
 const logStoreIdentKey: Uint8Array = Uint8Array.of(0x01)
+
+/** A change that has to be written and synced, but has no effect: it deletes a key that never exists. */
+export const probeChange: RaftLogChange = { type: 'delete', regionId: storeIdentRegionId, key: Uint8Array.of(0x7d) }
 
 /**
  * Checks that the Raft log and the data belong to the same store. Another store's log might appear to continue where

@@ -1,4 +1,4 @@
-import type { RaftLogChange, RaftLogEngine, RegionId } from '@stratakv/core'
+import type { Clock, Instant, RaftLogChange, RaftLogEngine, RegionId } from '@stratakv/core'
 import type { RaftStoreMetrics } from './raft-store-metrics.ts'
 
 export interface LogWriterOptions {
@@ -8,6 +8,7 @@ export interface LogWriterOptions {
    * finishes. The event loop is not blocked.
    */
   readonly poolSize: number
+  readonly clock: Clock
   readonly metrics?: RaftStoreMetrics
 }
 
@@ -30,6 +31,7 @@ const maxWriteBytes = 256 * 1024 * 1024
 interface Batch {
   readonly changes: RaftLogChange[]
   readonly onDurable: (() => void)[]
+  startedAt: Instant
   isWritten: boolean
   /** Positions in `changes` at which another write to the log engine begins. */
   readonly splitPoints: number[]
@@ -46,6 +48,7 @@ interface Batch {
  */
 export class LogWriter {
   readonly #engine: RaftLogEngine
+  readonly #clock: Clock
   readonly #poolSize: number
   readonly #metrics: RaftStoreMetrics | undefined
   readonly #events: LogWriterEvents
@@ -54,9 +57,14 @@ export class LogWriter {
   readonly #inFlight: Batch[] = []
   #waiters: (() => void)[] = []
   #hasFailed = false
+  /** The sum of the durations of the writes since `takeLatencyMs`, and that of their squares. */
+  #totalMs = 0
+  #totalSquares = 0
+  #hasWritten = false
 
-  constructor(engine: RaftLogEngine, { poolSize, metrics }: LogWriterOptions, events: LogWriterEvents) {
+  constructor(engine: RaftLogEngine, { poolSize, clock, metrics }: LogWriterOptions, events: LogWriterEvents) {
     this.#engine = engine
+    this.#clock = clock
     this.#poolSize = poolSize
     this.#metrics = metrics
     this.#events = events
@@ -65,6 +73,23 @@ export class LogWriter {
   /** True if poll rounds must wait for the write in flight. */
   get isStalled(): boolean {
     return this.#poolSize === 0 && this.#inFlight.length > 0
+  }
+
+  /** The age of the oldest write in flight; 0 if there is none. */
+  get delayMs(): number {
+    return this.#inFlight.length === 0 ? 0 : this.#clock.now() - this.#inFlight[0]!.startedAt
+  }
+
+  /**
+   * The latency of the writes since the last call; `undefined` if none has finished. Each write is
+   * weighted by its duration, as it is for the entries that arrive meanwhile.
+   */
+  takeLatencyMs(): number | undefined {
+    const latencyMs = this.#totalMs === 0 ? 0 : this.#totalSquares / this.#totalMs
+    const hasWritten = this.#hasWritten
+    this.#totalMs = this.#totalSquares = 0
+    this.#hasWritten = false
+    return hasWritten ? latencyMs : undefined
   }
 
   /**
@@ -123,14 +148,20 @@ export class LogWriter {
   async #write(batch: Batch): Promise<void> {
     try {
       const { changes, splitPoints } = batch
-      const startedAt = this.#metrics?.now() ?? 0
+      const startedAt = this.#clock.now()
+      batch.startedAt = startedAt
       if (splitPoints.length === 0) await this.#engine.write(changes, { sync: true })
       else {
         // Write the sub-batches sequentially, so that none is written after an earlier one has failed.
         for (const [at, from] of [0, ...splitPoints].entries())
           await this.#engine.write(changes.slice(from, splitPoints[at]), { sync: true })
       }
-      this.#metrics?.recordAppend(startedAt)
+
+      const durationMs = this.#clock.now() - startedAt
+      this.#metrics?.recordAppend(durationMs)
+      this.#totalMs += durationMs
+      this.#totalSquares += durationMs ** 2
+      this.#hasWritten = true
       batch.isWritten = true
       this.#notifyDurable()
     } catch (error) {
@@ -155,5 +186,5 @@ export class LogWriter {
 }
 
 function emptyBatch(): Batch {
-  return { changes: [], onDurable: [], isWritten: false, splitPoints: [], bytes: 0 }
+  return { changes: [], onDurable: [], startedAt: 0, isWritten: false, splitPoints: [], bytes: 0 }
 }

@@ -134,7 +134,8 @@ export class RaftPoller {
     if (snapshot !== undefined) lifecycle.applySnapshot(replica, { ...ready, snapshot })
     else if (changes.length > 0) writer.add(changes, () => replica.markDurable(number))
     else replica.markDurable(number)
-    if (committedEntries.length > 0) applyLoop.add({ target: replica.applyTarget, entries: committedEntries })
+    if (committedEntries.length > 0)
+      applyLoop.add({ target: replica.applyTarget, entries: committedEntries, isPaced: !replica.isLeader })
   }
 
   #send(replica: Replica, message: PeerMessage): void {

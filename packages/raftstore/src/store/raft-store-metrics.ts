@@ -2,10 +2,10 @@ import { type Clock, type Histogram, type Instant, MiB, noTelemetry, type Teleme
 
 /** Metrics of the poll loop, with the names in TiKV's components/raftstore/src/store/metrics.rs. */
 export interface RaftStoreMetrics {
-  /** The clock of `recordAppend` and `recordPoll`. */
+  /** The clock of `recordPoll`. */
   now(): Instant
   /** Records a synced write to the Raft log that has just finished. */
-  recordAppend(startedAt: Instant): void
+  recordAppend(durationMs: number): void
   /** Records a phase of a poll round that has just finished. */
   recordPoll(phase: 'tick' | 'ready', startedAt: Instant): void
   /** Entries by which a region's slowest peer is behind its leader. */
@@ -27,7 +27,7 @@ export function createRaftStoreMetrics(clock: Clock, telemetry: Telemetry = noTe
   })
   return {
     now: () => clock.now(),
-    recordAppend: (startedAt) => append.observe((clock.now() - startedAt) / 1000),
+    recordAppend: (durationMs) => append.observe(durationMs / 1000),
     recordPoll: (phase, startedAt) => poll.observe((clock.now() - startedAt) / 1000, phase),
     logLag: telemetry.histogram({
       name: 'tikv_raftstore_log_lag',

@@ -1,4 +1,5 @@
 import {
+  type AdmissionRejection,
   type Clock,
   type ColumnFamily,
   compareBytes,
@@ -17,6 +18,7 @@ import {
 } from '@stratakv/core'
 import type { ReplicaReadGuard } from '@stratakv/core/internal'
 import { queueMicrotask } from '@stratakv/core/internal'
+import { replicationRejection } from '@stratakv/flow-control/internal'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { DiskSpaceGuard } from '../disk-space-guard.ts'
 import { regionObserverError, StoreRemovedError, snapshotRejectedError } from '../errors.ts'
@@ -32,6 +34,7 @@ import { type ReplicaView, replicaView } from '../replica/replica-view.ts'
 import { SnapshotAdmission } from '../snapshot/snapshot-admission.ts'
 import { SnapshotFileStore } from '../snapshot/snapshot-file-store.ts'
 import { type SnapshotCounts, SnapshotManager } from '../snapshot/snapshot-manager.ts'
+import type { DiskSample } from '../worker/store-health.ts'
 import { ApplyBacklog } from './apply-backlog.ts'
 import { ApplyLoop } from './apply-loop.ts'
 import { ApplyResultHandler } from './apply-result-handler.ts'
@@ -43,7 +46,7 @@ import { Inbox } from './inbox.ts'
 import { evictLeaders } from './leader-eviction.ts'
 import { LogCompactor } from './log-compactor.ts'
 import { LogGcDriver, type StoreLogGcOptions } from './log-gc-driver.ts'
-import { checkLogOwner } from './log-owner.ts'
+import { checkLogOwner, probeChange } from './log-owner.ts'
 import { LogPurger } from './log-purger.ts'
 import { LogWriter } from './log-writer.ts'
 import { MergeDriver } from './merge-driver.ts'
@@ -54,6 +57,7 @@ import { RegionObservers } from './region-observers.ts'
 import { ReplicaLifecycle } from './replica-lifecycle.ts'
 import { recoverInterruptedOperations } from './replica-removal.ts'
 import { ReplicaTable } from './replica-table.ts'
+import { ReplicationFlow } from './replication-flow.ts'
 import { findSnapshotOverlaps } from './snapshot-overlaps.ts'
 import { type DeletedKeys, estimateDeletion, SpaceReclaimer } from './space-reclaimer.ts'
 import { Ticker } from './ticker.ts'
@@ -80,6 +84,7 @@ export class RaftStore {
   readonly #applyLoop: ApplyLoop
   readonly #applyScheduler: ApplyScheduler
   readonly #backlog: ApplyBacklog
+  readonly #flow: ReplicationFlow
   readonly #diskSpace: DiskSpaceGuard
   readonly #logGc: LogGcDriver
   readonly #compactor: LogCompactor
@@ -145,14 +150,27 @@ export class RaftStore {
     this.#logGc = logGc
     const writer = new LogWriter(
       deps.logEngine,
-      { poolSize: options.storeIoPoolSize, metrics },
+      { poolSize: options.storeIoPoolSize, clock, metrics },
       { onWritten: () => this.#poller.schedule(), onFailed },
     )
     this.#writer = writer
+    const electionTimeoutMs = options.electionTicks * options.baseTickMs
+    this.#flow = new ReplicationFlow(
+      {
+        ...deps,
+        replicas,
+        diskSpace,
+        delayMs: () => Math.max(writer.delayMs, this.#applyLoop.delayMs),
+        hasSnapshot: () => this.snapshotCounts.receiving + this.snapshotCounts.applying > 0,
+        onFailed,
+      },
+      { electionTimeoutMs, maxLogBytes: Math.min(options.logGc.maxBytes, options.logGc.maxStoreBytes) },
+    )
     this.#applyLoop = new ApplyLoop(
       {
         clock,
         engine: deps.engine,
+        pacer: this.#flow,
         confChangeCodec: eraftConfChangeCodec,
         onFailed,
         reserveSplit: (created) => this.#lifecycle.reserveSplit(created),
@@ -162,7 +180,6 @@ export class RaftStore {
       },
       { maxBatchBytes: options.maxApplyBatchBytes },
     )
-    const electionTimeoutMs = options.electionTicks * options.baseTickMs
     this.#backlog = new ApplyBacklog({ clock, replicas, applyLoop: this.#applyLoop, logGc }, electionTimeoutMs)
     const defer = deps.schedule ?? queueMicrotask
     const schedule = (run: () => void) => defer(() => this.#runGuarded(run))
@@ -179,6 +196,7 @@ export class RaftStore {
       {
         ...deps,
         snapshotFiles,
+        snapshotWriter: this.#flow,
         admission: this.#snapshotAdmission,
         onReplaced: (region) => this.#recordClearedRange(region),
         findOverlaps: (region) => findSnapshotOverlaps(region, this.replicas),
@@ -244,6 +262,7 @@ export class RaftStore {
       logEngine: deps.logEngine,
       diskSpace,
       backlog: this.#backlog,
+      flow: this.#flow,
       poller: this.#poller,
       applyScheduler: this.#applyScheduler,
       observers: this.#observers,
@@ -286,6 +305,7 @@ export class RaftStore {
     await store.#recovery.load()
     await store.#lifecycle.load(records)
     store.#backlog.start()
+    store.#flow.start()
     store.#ticker.scheduleNext()
     store.#purger.start()
     store.#spaceReclaimer.start()
@@ -391,7 +411,39 @@ export class RaftStore {
 
   /** True if the store should get no leaders: it has not caught up since its start, or it applies entries too late. */
   hasBacklog(): boolean {
-    return this.#backlog.isCatchingUp() || this.#backlog.isLong
+    return this.#backlog.isCatchingUp() || this.#backlog.isLong || this.#flow.lagMs > 0
+  }
+
+  /** True while the store limits what its leaders send, because its disk cannot keep up. */
+  get isOverloaded(): boolean {
+    return this.#flow.limits !== undefined
+  }
+
+  /** Turns the flow control of replication to this store on or off. It is on at first. */
+  setFlowControl({ isEnabled }: { readonly isEnabled: boolean }): void {
+    this.#flow.isEnabled = isEnabled
+  }
+
+  /** Rejects a client's write if the region's quorum needs an overloaded follower that is too far behind. */
+  admitWrite(regionId: RegionId): 'admitted' | AdmissionRejection {
+    return this.replicas.get(regionId)?.followers.limits.admitsWrite === false ? replicationRejection : 'admitted'
+  }
+
+  /** Returns how the disk has performed since the last call. */
+  takeDiskSample(): DiskSample {
+    return {
+      logLatencyMs: this.#writer.takeLatencyMs(),
+      logDelayMs: this.#writer.delayMs,
+      applyDelayMs: Math.max(this.#applyLoop.delayMs, this.#flow.lagMs),
+      isCompacting: this.#flow.isCompacting,
+    }
+  }
+
+  /** Starts a write to the Raft log that changes nothing, so that a later sample has its latency. */
+  probeLog(): void {
+    if (this.#isStopped || this.#diskSpace.isLow) return
+    this.#writer.add([probeChange], () => {})
+    this.#writer.flush()
   }
 
   /** True once every replica that was opened at startup has caught up with a leader. */
@@ -436,6 +488,8 @@ export class RaftStore {
     if (replica?.meta.id !== to.id) {
       throw snapshotRejectedError(regionId, `peer ${to.id} does not exist on this store`)
     }
+    if (this.#flow.defersSnapshots)
+      throw snapshotRejectedError(regionId, 'the store is overloaded, and busy with another')
     await this.#snapshots.receive(message, chunks)
     this.receive(message)
   }
@@ -623,7 +677,7 @@ export class RaftStore {
     this.#purger.close()
     this.#spaceReclaimer.close()
     this.#stopReplicas()
-    await this.#applyLoop.drained()
+    await Promise.all([this.#flow.close(), this.#applyLoop.drained()])
     await this.#consistency.close()
     await this.#snapshots.close()
     await this.replicas.waitForTransitions()
@@ -644,6 +698,7 @@ export class RaftStore {
     if (this.#failure !== undefined) return
     this.#failure = error
     this.#stopReplicas()
+    void this.#flow.close()
     this.#applyLoop.flush()
     if (error instanceof RaftstoreError && error.code === 'RAFTSTORE_OUTDATED_DIRECTORY') {
       // Only the current leader knows of the lost entries. After a restart, the store could vote under the next one.

@@ -60,6 +60,10 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       isBehind: status.isBehind,
       dropsEntries: !status.acceptsEntries,
       isLogTooLong: status.isLogTooLong,
+      bytesPerSecond: status.limits?.bytesPerSecond ?? 0,
+      spareBytesPerSecond: status.limits?.spareBytesPerSecond ?? 0,
+      windowBytes: status.limits?.windowBytes ?? 0,
+      defersSnapshots: status.defersSnapshots,
     }),
   )
 }
@@ -108,11 +112,23 @@ function fromRaftMessage(record: RaftMessage): PeerMessage {
 }
 
 function parseStatus(record: RaftMessage): PeerStatus | undefined {
-  const { appliedIndex, isBehind, dropsEntries, isLogTooLong } = record
+  const { appliedIndex, isBehind, dropsEntries, isLogTooLong, defersSnapshots } = record
   const diskUsage = diskUsagesByNumber.get(record.diskUsage)
   if (diskUsage === undefined) throw peerMessageError(`unknown disk usage ${record.diskUsage}`)
-  if (appliedIndex === 0 && !isBehind && !dropsEntries && !isLogTooLong && diskUsage === 'normal') return undefined
-  return { appliedIndex: appliedIndex || undefined, isBehind, acceptsEntries: !dropsEntries, diskUsage, isLogTooLong }
+  const { bytesPerSecond, spareBytesPerSecond, windowBytes } = record
+  const limits = bytesPerSecond === 0 ? undefined : { bytesPerSecond, spareBytesPerSecond, windowBytes }
+
+  const hasFlags = isBehind || dropsEntries || isLogTooLong || defersSnapshots
+  if (appliedIndex === 0 && !hasFlags && diskUsage === 'normal' && limits === undefined) return undefined
+  return {
+    appliedIndex: appliedIndex || undefined,
+    isBehind,
+    acceptsEntries: !dropsEntries,
+    diskUsage,
+    isLogTooLong,
+    limits,
+    defersSnapshots,
+  }
 }
 
 function parseExtraKind({ type }: ExtraMessage): ExtraMessageKind {

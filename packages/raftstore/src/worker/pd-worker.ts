@@ -55,6 +55,8 @@ export interface PdWorkerDeps {
    * operator step or split check.
    */
   readonly onError?: (error: Error, regionId: RegionId | undefined) => void
+  /** Called when the heartbeat stream has been reopened, usually to a new PD leader that knows no stats yet. */
+  readonly onReconnected?: () => void
   /** Enables load-based splitting, which counts the requests passed to `RaftKv.recordQuery`. Default: off. */
   readonly loadSplit?: {
     readonly random: Random
@@ -129,7 +131,10 @@ export class PdWorker {
     this.#heartbeats = placementDriver.openRegionHeartbeats(
       store.storeId,
       (operator) => this.#onOperator(operator),
-      () => this.#scheduleHeartbeats(reconnectHeartbeatMs),
+      () => {
+        this.#scheduleHeartbeats(reconnectHeartbeatMs)
+        deps.onReconnected?.()
+      },
     )
     this.#unregisterObserver = store.observe({
       onBecomeLeader: (region) => this.#onBecomeLeader(region),
@@ -224,7 +229,7 @@ export class PdWorker {
     const { region, pendingPeers } = replica
     const downPeers = replica.downPeers(this.#options.maxPeerDownMs)
     // PD advances an operator only when all peers are healthy, and regular heartbeats are a minute apart. So send an
-    // extra heartbeat as soon as a down or pending peer recovers.
+    // extra heartbeat as soon as a down or pending peer recovers, or flow control leaves one behind.
     replica.peerTracker.watchUnhealthy([...pendingPeers, ...downPeers.map(({ peer }) => peer)], () =>
       this.#scheduleImmediateHeartbeat(region),
     )

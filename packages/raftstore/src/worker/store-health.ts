@@ -1,10 +1,22 @@
 import type { Clock, Instant, LoopDelayMonitor, StoreStats, Timer } from '@stratakv/core'
-import { inspectIntervalMs, SlowScore } from './slow-score.ts'
+
+/** How a store's disk has performed since the previous sample. */
+export interface DiskSample {
+  /** The latency of the writes to the Raft log; `undefined` if none has finished. */
+  readonly logLatencyMs: number | undefined
+  /** The age of the oldest write to the Raft log that is in flight; 0 if there is none. */
+  readonly logDelayMs: number
+  /** How long the oldest entry has been waiting to be applied, here or, because of flow control, at its leader. */
+  readonly applyDelayMs: number
+  /** True if the engine has memtables to flush or files to compact. */
+  readonly isCompacting: boolean
+}
 
 /** The methods of a store that the health check calls. */
 export interface InspectedStore {
-  /** Resolves when all earlier Raft log writes are durable. */
-  waitForLogSync(): Promise<void>
+  takeDiskSample(): DiskSample
+  probeLog(): void
+  hasCaughtUp(): boolean
   takeCommitLatencyMs(): number | undefined
 }
 
@@ -13,6 +25,8 @@ export interface StoreHealthDeps {
   readonly store: InspectedStore
   /** Closed together with the StoreHealth. If `undefined`, event loop delay is not measured. */
   readonly loopDelay: LoopDelayMonitor | undefined
+  /** Called when the disk's stats differ so much from the last ones taken that PD should get them now. */
+  readonly onChanged: () => void
 }
 
 export interface StoreHealthOptions {
@@ -23,36 +37,63 @@ export interface StoreHealthOptions {
   readonly electionTimeoutMs: number
 }
 
-type HealthStats = Pick<StoreStats, 'isBusy' | 'slowScore' | 'commitLatencyMs' | 'loopDelayMs'>
+type DiskStats = Required<Pick<StoreStats, 'logLatencyMs' | 'applyDelayMs' | 'compactionMs'>>
+type HealthStats = DiskStats & Pick<StoreStats, 'isBusy' | 'slowScore' | 'commitLatencyMs' | 'loopDelayMs'>
 
-/** Measures a store's health for its heartbeats, by checking the Raft log's write latency every 500 ms. */
+const sampleIntervalMs = 250
+const samplesPerSecond = 1000 / sampleIntervalMs
+/** A delay counts only if it has occurred in every second of this many samples. A shorter pause is not reported. */
+const sampleCount = 4 * samplesPerSecond
+/** See `StoreStats.compactionMs`. */
+const compactionSampleCount = 20 * samplesPerSecond
+/** Changes below these values are not urgent. PD acts only well above them. */
+const negligible: DiskStats = { logLatencyMs: 5, applyDelayMs: 50, compactionMs: 1000 }
+/** A write waits for up to two rounds of a busy event loop, and a timer for half a round on average. */
+const writeWaitPerTimerWait = 4
+/** For this long after a restart, a backlog is what the store has missed, and says nothing about its disk. */
+const maxCatchUpMs = 60_000
+/** An idle store keeps measuring its log while it is this slow. Otherwise one slow write would count for ever. */
+const minProbedLatencyMs = 10
+/** The log latencies at which the slow score leaves 1, and reaches 100. The latter is TiKV's `inspect-interval`. */
+const slowScoreRangeMs = [100, 500] as const
+
+/**
+ * Measures a store's health for its heartbeats. Whether its disk is slow is for PD to decide, which can compare it with
+ * the others.
+ */
 export class StoreHealth {
   readonly #deps: StoreHealthDeps
   readonly #options: StoreHealthOptions
-  readonly #score = new SlowScore()
-  /** Start time of the inspection in flight. */
-  #inspectionStartedAt: Instant | undefined
-  /** Longest inspection since the last heartbeat. */
+  readonly #startedAt: Instant
+  /** Oldest first. */
+  readonly #samples = Array.from({ length: sampleCount }, () => ({ logLatencyMs: 0, applyDelayMs: 0, timerWaitMs: 0 }))
+  readonly #compactionSamples = new Array<boolean>(compactionSampleCount).fill(false)
+  #lastLatencyMs = 0
+  #idleSamples = 0
+  #reported = negligible
+  /** Longest write to the log since the last heartbeat. */
   #longestMs = 0
   #timer: Timer | undefined
 
   constructor(deps: StoreHealthDeps, options: StoreHealthOptions) {
     this.#deps = deps
     this.#options = options
+    this.#startedAt = deps.clock.now()
     this.#schedule()
   }
 
   /** Returns the stats since the last call. */
   takeStats(): HealthStats {
-    const { clock, store, loopDelay } = this.#deps
+    const { store, loopDelay } = this.#deps
     const delays = loopDelay?.take()
     const commitLatencyMs = store.takeCommitLatencyMs()
-    const runningMs = this.#inspectionStartedAt === undefined ? 0 : clock.now() - this.#inspectionStartedAt
-    const stalledMs = Math.max(this.#longestMs, runningMs, delays?.maxMs ?? 0)
+    const stalledMs = Math.max(this.#longestMs, this.#samples.at(-1)!.logLatencyMs, delays?.maxMs ?? 0)
     this.#longestMs = 0
+    this.#reported = this.#diskStats()
     return {
+      ...this.#reported,
       isBusy: stalledMs >= this.#options.electionTimeoutMs,
-      slowScore: this.#score.value,
+      slowScore: slowScoreOf(this.#reported),
       ...(commitLatencyMs === undefined ? {} : { commitLatencyMs }),
       ...(delays === undefined ? {} : { loopDelayMs: delays.p99Ms }),
     }
@@ -64,23 +105,61 @@ export class StoreHealth {
   }
 
   #schedule(): void {
-    this.#timer = this.#deps.clock.after(inspectIntervalMs, () => {
+    const { clock } = this.#deps
+    const dueAt = clock.now() + sampleIntervalMs
+    this.#timer = clock.after(sampleIntervalMs, () => {
       this.#schedule()
-      // Only one inspection runs at a time, so they do not pile up on a hung disk.
-      if (this.#inspectionStartedAt === undefined) void this.#inspect()
-      else this.#score.record(true)
+      this.#sample(Math.max(0, clock.now() - dueAt))
     })
   }
 
-  async #inspect(): Promise<void> {
-    const { clock, store } = this.#deps
-    const startedAt = clock.now()
-    this.#inspectionStartedAt = startedAt
-    await store.waitForLogSync()
-    const durationMs = clock.now() - startedAt
-    this.#inspectionStartedAt = undefined
-    this.#longestMs = Math.max(this.#longestMs, durationMs)
-    // An inspection that exceeded the interval has already been recorded as a timeout by the timer.
-    if (durationMs < inspectIntervalMs) this.#score.record(false)
+  #sample(timerWaitMs: number): void {
+    const { clock, store, onChanged } = this.#deps
+    const sample = store.takeDiskSample()
+    this.#lastLatencyMs = sample.logLatencyMs ?? this.#lastLatencyMs
+    const logLatencyMs = Math.max(this.#lastLatencyMs, sample.logDelayMs)
+    const isCatchingUp = sample.applyDelayMs > 0 && clock.now() - this.#startedAt < maxCatchUpMs && !store.hasCaughtUp()
+    this.#samples.shift()
+    this.#samples.push({ logLatencyMs, applyDelayMs: isCatchingUp ? 0 : sample.applyDelayMs, timerWaitMs })
+    this.#compactionSamples.shift()
+    this.#compactionSamples.push(sample.isCompacting)
+    this.#longestMs = Math.max(this.#longestMs, logLatencyMs)
+
+    this.#idleSamples = sample.logLatencyMs === undefined && sample.logDelayMs === 0 ? this.#idleSamples + 1 : 0
+    if (this.#idleSamples >= samplesPerSecond && logLatencyMs >= minProbedLatencyMs) store.probeLog()
+
+    const stats = this.#diskStats()
+    const hasChanged = (name: keyof DiskStats) => {
+      const ratio = Math.max(stats[name], negligible[name]) / Math.max(this.#reported[name], negligible[name])
+      return ratio >= 2 || ratio <= 1 / 2
+    }
+    if (hasChanged('logLatencyMs') || hasChanged('applyDelayMs') || hasChanged('compactionMs')) onChanged()
   }
+
+  /** The store with the most leaders has the busiest event loop, which must not be blamed on its disk. */
+  #diskStats(): DiskStats {
+    const loopWaitMs =
+      (writeWaitPerTimerWait * this.#samples.reduce((sum, { timerWaitMs }) => sum + timerWaitMs, 0)) / sampleCount
+    const measure = (name: 'logLatencyMs' | 'applyDelayMs') =>
+      Math.max(0, sustained(this.#samples.map((sample) => sample[name])) - loopWaitMs)
+    return {
+      logLatencyMs: measure('logLatencyMs'),
+      applyDelayMs: measure('applyDelayMs'),
+      compactionMs: sampleIntervalMs * this.#compactionSamples.filter(Boolean).length,
+    }
+  }
+}
+
+/** The highest value that the samples reach within every second. */
+function sustained(values: readonly number[]): number {
+  let lowest = Number.POSITIVE_INFINITY
+  for (let end = samplesPerSecond; end <= values.length; end++)
+    lowest = Math.min(lowest, Math.max(...values.slice(end - samplesPerSecond, end)))
+  return lowest
+}
+
+/** For upstream PD, which does not compare latencies, and evicts the leaders of a store with a score of 100. */
+function slowScoreOf({ logLatencyMs }: DiskStats): number {
+  const [healthyMs, slowMs] = slowScoreRangeMs
+  return 1 + 99 * Math.min(1, Math.max(0, (logLatencyMs - healthyMs) / (slowMs - healthyMs)))
 }

@@ -72,6 +72,7 @@ export class StoreHeartbeater {
   #recovery: { report?: StoreReport } | undefined
   #lastPlanAt = Number.NEGATIVE_INFINITY
   #lastStats: StoreStats | undefined
+  #isReporting = false
   #isShuttingDown = false
   #isClosed = false
 
@@ -90,7 +91,10 @@ export class StoreHeartbeater {
 
   /** Resolves after the first disk check and the first heartbeat, then repeats both periodically. */
   async start(): Promise<void> {
-    this.#health = new StoreHealth({ ...this.#deps, loopDelay: this.#deps.openLoopDelay?.() }, this.#options)
+    this.#health = new StoreHealth(
+      { ...this.#deps, loopDelay: this.#deps.openLoopDelay?.(), onChanged: () => this.reportNow() },
+      this.#options,
+    )
     await this.#disk.check()
     await this.#sendHeartbeat()
     void this.#deps.store.failed.then((error) => this.#reportFailure(error))
@@ -119,6 +123,17 @@ export class StoreHeartbeater {
   reportShutdown(): void {
     this.#isShuttingDown = true
     this.#sendHeartbeat().catch(() => {})
+  }
+
+  /** Sends an extra heartbeat, unless one is in flight. Does not wait for the response, because PD may be unreachable. */
+  reportNow(): void {
+    if (this.#isClosed || this.#isReporting || this.#lastStats === undefined) return
+    this.#isReporting = true
+    void this.#sendHeartbeat()
+      .catch((error) => this.#isClosed || this.#deps.pdLog.recordFailure('store heartbeat failed', error))
+      .then(() => {
+        this.#isReporting = false
+      })
   }
 
   /** Repeats the last stats, because the engine may no longer respond. If this is lost, PD still notices the silence. */
@@ -163,12 +178,9 @@ export class StoreHeartbeater {
   }
 
   async #check(): Promise<void> {
-    const { store, pdLog } = this.#deps
     await this.#disk.check()
     const { isDiskLow, hasBacklog } = this.#reported
-    if (this.#isClosed || (isDiskLow === this.#disk.isLow && hasBacklog === store.hasBacklog())) return
-    // Not awaited, because the disk must be checked while PD is unreachable too.
-    this.#sendHeartbeat().catch((error) => this.#isClosed || pdLog.recordFailure('store heartbeat failed', error))
+    if (isDiskLow !== this.#disk.isLow || hasBacklog !== this.#deps.store.hasBacklog()) this.reportNow()
   }
 
   async #sendHeartbeat(): Promise<void> {

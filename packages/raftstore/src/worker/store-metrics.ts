@@ -27,6 +27,11 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
   const engineSize = gauge('tikv_engine_size_bytes', 'Size of a column family', 'db', 'type')
   const regions = gauge('tikv_raftstore_region_count', 'Number of regions and of leaders on this store', 'type')
   const slowScore = gauge('tikv_raftstore_slow_score', 'Slow score of the store, from 1 (healthy) to 100')
+  const diskDelay = gauge(
+    'stratakv_raftstore_disk_delay_seconds',
+    'Sustained delay of Raft log writes and of applying entries, which PD compares between stores',
+    'type',
+  )
   const loopDelay = gauge('stratakv_event_loop_delay_seconds', 'p99 event loop delay since the last heartbeat')
   const pendingBytes = gauge('tikv_engine_pending_compaction_bytes', 'Pending compaction bytes', 'db', 'cf')
   const files = gauge('tikv_engine_num_files_at_level', 'Number of files at a level', 'db', 'cf', 'level')
@@ -72,6 +77,8 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
       tasks.set(sendingSnapshotCount + receivingSnapshotCount, 'snap-handler')
       tasks.set(applyingSnapshotCount, 'region-worker')
       if (stats.slowScore !== undefined) slowScore.set(stats.slowScore)
+      diskDelay.set((stats.logLatencyMs ?? 0) / 1000, 'log')
+      diskDelay.set((stats.applyDelayMs ?? 0) / 1000, 'apply')
       if (stats.loopDelayMs !== undefined) loopDelay.set(stats.loopDelayMs / 1000)
     },
     recordEngine(engine) {

@@ -26,6 +26,8 @@ export interface WriteBackEngineDeps {
   /** Once it is wrapped, all reads and writes must go through the wrapper. Closing the wrapper closes it. */
   readonly engine: KvEngine
   readonly clock: Clock
+  /** True while the engine cannot keep up. Writes then bypass the buffer, which would only be a queue. Default: never. */
+  readonly isOverloaded?: () => boolean
 }
 
 /** The options of {@link openWriteBackEngine}. */
@@ -70,6 +72,7 @@ class WriteBackEngine implements KvEngine {
   readonly corrupted?: NonNullable<KvEngine['corrupted']>
   readonly #engine: KvEngine
   readonly #clock: Clock
+  readonly #isOverloaded: (() => boolean) | undefined
   readonly #maxDelayMs: number
   readonly #flushBytes: number
   readonly #buffer = new BufferedWrites()
@@ -84,9 +87,13 @@ class WriteBackEngine implements KvEngine {
   #failure: { readonly cause: unknown; isReported: boolean } | undefined
   #closing: Promise<void> | undefined
 
-  constructor({ engine, clock }: WriteBackEngineDeps, { maxDelayMs, flushBytes = MiB(1) }: WriteBackEngineOptions) {
+  constructor(
+    { engine, clock, isOverloaded }: WriteBackEngineDeps,
+    { maxDelayMs, flushBytes = MiB(1) }: WriteBackEngineOptions,
+  ) {
     this.#engine = engine
     this.#clock = clock
+    this.#isOverloaded = isOverloaded
     this.#maxDelayMs = maxDelayMs
     this.#flushBytes = flushBytes
     this.supports = engine.supports
@@ -136,7 +143,7 @@ class WriteBackEngine implements KvEngine {
     const dirtyBytes = this.#dirtyBytes + batchBytes
     // A large batch gains nothing from buffering.
     const isTooLarge = batchBytes > this.#flushBytes / 2 || dirtyBytes > 2 * this.#flushBytes
-    if (options.sync || this.#bypassCount > 0 || isTooLarge)
+    if (options.sync || this.#bypassCount > 0 || isTooLarge || this.#isOverloaded?.())
       return this.#bypass(() => this.#engine.write(batch, options))
     this.#checkOpen()
     this.#checkNotPoisoned()

@@ -163,7 +163,15 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
   // the `beforeStart` hooks, or earlier if a hook splits a region.
   const ensurePdWorker = () => {
     pdWorker ??= new PdWorker(
-      { store: raftStore, placementDriver, clock: context.clock, telemetry: context.telemetry, onError, loadSplit },
+      {
+        store: raftStore,
+        placementDriver,
+        clock: context.clock,
+        telemetry: context.telemetry,
+        onError,
+        loadSplit,
+        onReconnected: () => heartbeater.reportNow(),
+      },
       joined.workerOptions,
     )
     return pdWorker
@@ -382,8 +390,10 @@ async function openReplication(
   const cacheOptions = { maxBytes: budgets.maxRecordCacheBytes, rawVersions: rawVersionKeyRange(apiVersion) }
   const disks = await openDisks(runtime, deps)
   const { diskSpaceGuard } = disks
+  let raftStore: RaftStore | undefined
+  const isOverloaded = () => raftStore?.isOverloaded === true
   const buffered = directory
-    ? openWriteBackEngine({ engine: deps.engine, clock }, writeBackOptions(disks.dataDiskBytes))
+    ? openWriteBackEngine({ engine: deps.engine, clock, isOverloaded }, writeBackOptions(disks.dataDiskBytes))
     : deps.engine
   const onCloseError = (error: unknown) => {
     if (!(error instanceof EnginePoisonedError)) throw error
@@ -398,7 +408,6 @@ async function openReplication(
     monitorDelay: createLoopDelayMonitor,
   }))
   // The transport is needed to open the store, but closes before it, so that no message arrives at a closed store.
-  let raftStore: RaftStore | undefined
   stack.defer(() => raftStore?.close())
   let defaultMethods: readonly MethodBinding[] = []
   const transportContext = { ...context, ...identity, placementDriver, rpc }
@@ -438,6 +447,10 @@ async function openReplication(
     ),
   )
   context.config.onChange((values) => raftStore.setLogGc(logGcOptions(values, disks.logDiskBytes)))
+  const setFlowControl = (values: Config) =>
+    raftStore.setFlowControl({ isEnabled: values['storage.flow-control.enable'] })
+  setFlowControl(context.config.current)
+  context.config.onChange(setFlowControl)
   storeTransport.deliverTo(raftStore)
   const failed = raftStore.failed.then((error) => {
     const cause =
@@ -560,6 +573,7 @@ async function openCommands(
       placementDriver,
       checksum,
       admission,
+      admitReplication: (regionId) => raft.raftStore.admitWrite(regionId),
       responseQuota,
       waiterManager,
       guardRangeDeletion: guard && ((deletion) => guard.run(deletion)),

@@ -1,0 +1,122 @@
+import type { LogIndex, Peer } from '@stratakv/core'
+import type { ReplicationLimits } from '@stratakv/flow-control/internal'
+import type { AsyncReadyNode } from '@stratakv/raft'
+import { type PeerStatus, unknownStatus } from '../peer-message.ts'
+import type { ApplyState } from '../region-state.ts'
+import { ApplyLag } from './apply-lag.ts'
+import { createExtraMessage, type SenderContext } from './outgoing-message.ts'
+import type { PeerStorage } from './peer-storage.ts'
+import type { ReplicaDeps } from './replica-options.ts'
+
+/** The live replica state that {@link StatusReporter} reads. */
+export interface StatusContext extends SenderContext {
+  readonly isLeader: boolean
+  readonly leader: Peer | undefined
+  readonly isInitialized: boolean
+  readonly hasData: boolean
+  readonly isApplyingSnapshot: boolean
+  readonly isLogTooLong: boolean
+  readonly progress: ApplyState
+  readonly log: PeerStorage
+  readonly node: Pick<AsyncReadyNode, 'lastIndex' | 'status' | 'pendingSnapshot'>
+}
+
+type StatusDeps = Pick<ReplicaDeps, 'clock' | 'diskSpace' | 'backlog' | 'flow' | 'send'>
+
+/** Computes the {@link PeerStatus} of a replica, and tells its leader at once when it can take more. */
+export class StatusReporter {
+  /**
+   * Set if the replica has missed a split, and so keeps a region that has no leader from getting its replica on this
+   * store. It then asks for its snapshot however overloaded the store is.
+   */
+  blocksElection = false
+  readonly #replica: StatusContext
+  readonly #deps: StatusDeps
+  readonly #applyLag = new ApplyLag()
+  #reported = unknownStatus
+  /** True from a report with less than half of the window until the backlog is gone. Responses can overtake each other. */
+  #wasWindowShort = false
+
+  constructor(replica: StatusContext, deps: StatusDeps) {
+    this.#replica = replica
+    this.#deps = deps
+  }
+
+  /** Returns what the replica says about itself in the messages that it is about to send. */
+  report(): PeerStatus {
+    const { diskSpace, flow } = this.#deps
+    const { isLeader, isLogTooLong, progress } = this.#replica
+    this.#reported = {
+      appliedIndex: progress.applied.index,
+      isBehind: !isLeader && this.isBehind,
+      acceptsEntries: isLeader || this.acceptsEntries,
+      diskUsage: diskSpace.usage,
+      isLogTooLong,
+      limits: isLeader || flow.limits === undefined ? undefined : this.#remainderOf(flow.limits),
+      defersSnapshots: !isLeader && (flow.defersSnapshots || this.#hasSnapshot),
+    }
+    return this.#reported
+  }
+
+  /** For a follower: see `Replica.isBehind`. */
+  get isBehind(): boolean {
+    return !this.#replica.hasData || this.#applyLag.isBehind(this.#deps.clock.now())
+  }
+
+  /** How much later than its leader the follower applies entries; 0 before its first snapshot. */
+  get lagMs(): number {
+    return this.#replica.isInitialized ? this.#applyLag.lagMs(this.#deps.clock.now()) : 0
+  }
+
+  /**
+   * A follower keeps unapplied entries in memory and in its log, and only applying a CompactLog shortens that. This
+   * bounds both even if flow control is off, or has not reacted yet.
+   */
+  get acceptsEntries(): boolean {
+    const { diskSpace, backlog } = this.#deps
+    if (!diskSpace.acceptsEntries) return false
+    const { log, progress } = this.#replica
+    const { maxRegionBytes } = backlog
+    return (
+      log.bytesBetween(progress.applied.index, log.lastIndex()) <= maxRegionBytes ||
+      this.#backlogBytes <= maxRegionBytes
+    )
+  }
+
+  /** Must be called for each append and heartbeat. */
+  onLeaderMessage({ appliedIndex = 0 }: PeerStatus): void {
+    this.#applyLag.onLeaderMessage(appliedIndex, this.#replica.progress.applied.index, this.#deps.clock.now())
+  }
+
+  /** Must be called when entries or a snapshot have been applied. */
+  onApplied(applied: LogIndex): void {
+    if (this.#applyLag.isAwaited(applied)) this.#applyLag.onApplied(applied, this.#deps.clock.now())
+    this.blocksElection = false
+    const { isBehind, acceptsEntries } = this.#reported
+    const hasRecovered = acceptsEntries ? this.#wasWindowShort || (isBehind && !this.isBehind) : this.acceptsEntries
+    if (!hasRecovered) return
+
+    // A quorum or an operator may be waiting for this replica, so the leader should not wait until its next heartbeat.
+    this.#reported = unknownStatus
+    this.#wasWindowShort &&= this.#deps.flow.limits !== undefined && this.#backlogBytes > 0
+    const { leader, isLeader } = this.#replica
+    if (leader !== undefined && !isLeader) this.#deps.send(createExtraMessage(this.#replica, leader, 'wake-up'))
+  }
+
+  get #hasSnapshot(): boolean {
+    return this.#replica.isApplyingSnapshot || this.#replica.node.pendingSnapshot !== undefined
+  }
+
+  /** Uncommitted entries do not count, because committing them may take a further entry. */
+  get #backlogBytes(): number {
+    const { log, progress, node } = this.#replica
+    return log.bytesBetween(progress.applied.index, node.status.committed)
+  }
+
+  #remainderOf(limits: ReplicationLimits): ReplicationLimits {
+    const windowBytes = Math.max(0, limits.windowBytes - this.#backlogBytes)
+    this.#wasWindowShort ||= windowBytes < limits.windowBytes / 2
+    const spareBytesPerSecond = this.blocksElection ? Number.MAX_SAFE_INTEGER : limits.spareBytesPerSecond
+    return { windowBytes, bytesPerSecond: limits.bytesPerSecond, spareBytesPerSecond }
+  }
+}

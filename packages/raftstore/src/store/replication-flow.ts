@@ -1,0 +1,222 @@
+import {
+  type Clock,
+  type Instant,
+  type KeyChange,
+  KiB,
+  type KvEngine,
+  type Random,
+  sleep,
+  type Timer,
+} from '@stratakv/core'
+import {
+  ApplyRatePolicy,
+  type ReplicationBacklog,
+  type ReplicationLimits,
+  ReplicationPolicy,
+  WriteRateLimiter,
+} from '@stratakv/flow-control/internal'
+import type { DiskSpaceGuard } from '../disk-space-guard.ts'
+import { probeKey } from '../keys.ts'
+import type { StoreFlow } from '../replica/replica-options.ts'
+import type { SnapshotWriter } from '../snapshot/apply-snapshot.ts'
+import type { ApplyPacer } from './apply-loop.ts'
+import type { ReplicaTable } from './replica-table.ts'
+
+export interface ReplicationFlowDeps {
+  readonly clock: Clock
+  readonly random: Random
+  readonly engine: KvEngine
+  readonly replicas: ReplicaTable
+  readonly diskSpace: Pick<DiskSpaceGuard, 'isLow'>
+  /** How long the oldest unfinished write of entries, to the log or the engine, has been waiting. */
+  readonly delayMs: () => number
+  /** True while the store receives or applies a snapshot. */
+  readonly hasSnapshot: () => boolean
+  readonly onFailed: (error: Error) => void
+}
+
+export interface ReplicationFlowOptions {
+  readonly electionTimeoutMs: number
+  /** The size limit of a region's log. Windows and probes stay well below it. */
+  readonly maxLogBytes: number
+}
+
+const observationIntervalMs = 250
+const minWindowBytes = KiB(256)
+
+/**
+ * Runs the flow control of replication for a store: it measures the store for the policies of `flow-control`, and holds
+ * their decisions. Replicas send `limits` to their leaders, and the apply loop and snapshots keep to `waitMs`.
+ */
+export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
+  /** `storage.flow-control.enable`. A change takes effect with the next observation. */
+  isEnabled = true
+  readonly #deps: ReplicationFlowDeps
+  readonly #options: ReplicationFlowOptions
+  readonly #policy: ReplicationPolicy
+  readonly #ratePolicy: ApplyRatePolicy | undefined
+  readonly #limiter: WriteRateLimiter
+  #limits: ReplicationLimits | undefined
+  #lagMs = 0
+  /** These two cover the time since the last observation. */
+  #appliedBytes = 0
+  #wasLimitReached = false
+  #isCompacting = false
+  #snapshotBatch: { readonly bytes: number; readonly startedAt: Instant } | undefined
+  #probe: Promise<void> | undefined
+  #timer: Timer | undefined
+
+  constructor(deps: ReplicationFlowDeps, options: ReplicationFlowOptions) {
+    const factors = deps.engine.flowControlFactors
+    this.#deps = deps
+    this.#options = options
+    this.#policy = new ReplicationPolicy({ minWindowBytes: Math.min(minWindowBytes, options.maxLogBytes / 32) })
+    this.#ratePolicy = factors && new ApplyRatePolicy(factors.stallThresholds)
+    this.#limiter = new WriteRateLimiter(deps, { maxWaitMs: 0 })
+  }
+
+  get limits(): ReplicationLimits | undefined {
+    return this.#limits
+  }
+
+  get defersSnapshots(): boolean {
+    return this.#limits !== undefined && this.#deps.hasSnapshot()
+  }
+
+  /** How far the limits have left the slowest replica behind its leader; 0 without limits. */
+  get lagMs(): number {
+    return this.#limits === undefined ? 0 : this.#lagMs
+  }
+
+  /** True if the engine had memtables to flush or files to compact at the last observation. */
+  get isCompacting(): boolean {
+    return this.#isCompacting
+  }
+
+  /** The next observation may raise the rate, so no wait goes beyond it. */
+  get waitMs(): number {
+    return Math.min(Math.ceil(this.#limiter.waitMs), observationIntervalMs)
+  }
+
+  charge(bytes: number): void {
+    if (this.#limiter.bytesPerSecond === Number.POSITIVE_INFINITY) return
+    this.#limiter.consume(bytes)
+    this.#wasLimitReached ||= this.waitMs > 0
+  }
+
+  onApplied(bytes: number): void {
+    this.#appliedBytes += bytes
+  }
+
+  /** The entries of other regions wait for a batch. */
+  get snapshotBatchBytes(): number {
+    return this.#limits === undefined ? Number.POSITIVE_INFINITY : minWindowBytes
+  }
+
+  async writeSnapshotBatch(batch: readonly KeyChange[], bytes: number): Promise<void> {
+    const { clock, engine } = this.#deps
+    this.#snapshotBatch = { bytes, startedAt: clock.now() }
+    try {
+      // Entries could use up the rate for ever, so the batch waits only as long as it would with half of it.
+      this.charge(bytes)
+      for (let leftBytes = 2 * bytes; leftBytes > 0 && this.waitMs > 0; ) {
+        const { waitMs } = this
+        await sleep(clock, waitMs)
+        leftBytes -= (this.#limiter.bytesPerSecond * waitMs) / 1000
+      }
+      await engine.write(batch, { sync: false })
+      this.onApplied(bytes)
+    } finally {
+      this.#snapshotBatch = undefined
+    }
+  }
+
+  start(): void {
+    this.#timer = this.#deps.clock.after(observationIntervalMs, () => {
+      this.start()
+      this.#observe()
+    })
+  }
+
+  /** Lifts the limits at once, and resolves when no probe is in flight. */
+  async close(): Promise<void> {
+    this.#timer?.cancel()
+    this.#limiter.bytesPerSecond = Number.POSITIVE_INFINITY
+    await this.#probe
+  }
+
+  #observe(): void {
+    const { clock, delayMs, diskSpace, hasSnapshot } = this.#deps
+    const now = clock.now()
+    const limits = this.#policy.observe({
+      now,
+      appliedBytes: this.#appliedBytes,
+      delayMs: Math.max(delayMs(), now - (this.#snapshotBatch?.startedAt ?? now)),
+      backlog: () => this.#measureBacklog(),
+    })
+    this.#limits = this.isEnabled ? limits : undefined
+    this.#observeEngine(now)
+    this.#appliedBytes = 0
+    this.#wasLimitReached = false
+
+    const probeBytes = Math.min(this.#policy.probeBytes, this.#options.maxLogBytes / 8)
+    if (probeBytes > 0 && this.isEnabled && !diskSpace.isLow && !hasSnapshot())
+      this.#probe ??= this.#runProbe(probeBytes).catch(this.#deps.onFailed)
+  }
+
+  #observeEngine(now: Instant): void {
+    const factors = this.#deps.engine.flowControlFactors
+    const isIdle =
+      this.#appliedBytes === 0 && !this.#isCompacting && this.#limiter.bytesPerSecond === Number.POSITIVE_INFINITY
+    if (factors === undefined || isIdle) return
+    const backlogs = factors.backlogs()
+    if (backlogs.length === 0) return
+
+    this.#isCompacting = backlogs.some((backlog) => backlog.immutableMemtables + backlog.pendingCompactionBytes > 0)
+    const bytesPerSecond = this.#ratePolicy!.observe({
+      now,
+      backlogs,
+      isDeletingRange: factors.rangeDeletionCount > 0,
+      chargedBytes: this.#appliedBytes,
+      wasLimitReached: this.#wasLimitReached || this.waitMs > 0,
+    })
+    this.#limiter.bytesPerSecond = this.isEnabled ? bytesPerSecond : Number.POSITIVE_INFINITY
+  }
+
+  #measureBacklog(): ReplicationBacklog {
+    const regionBytes = this.#snapshotBatch === undefined ? [] : [this.#snapshotBatch.bytes]
+    let isBehind = false
+    this.#lagMs = 0
+    for (const replica of this.#deps.replicas.values()) {
+      const { log, progress, peerTracker, region } = replica
+      if (region.peers.length === 1 || !peerTracker.hasLiveLeader(this.#options.electionTimeoutMs)) continue
+      const bytes = log.bytesBetween(progress.applied.index, log.lastIndex())
+      if (bytes > 0) regionBytes.push(bytes)
+      if (replica.isLeader || !replica.isBehind) continue
+      isBehind = true
+      this.#lagMs = Math.max(this.#lagMs, replica.status.lagMs)
+    }
+    return { regionBytes, isBehind }
+  }
+
+  async #runProbe(bytes: number): Promise<void> {
+    const { clock, random, engine } = this.#deps
+    const value = incompressibleBytes(bytes, random)
+    const startedAt = clock.now()
+    await engine.write(
+      [
+        { type: 'put', cf: 'default', key: probeKey, value },
+        { type: 'delete', cf: 'default', key: probeKey },
+      ],
+      { sync: true },
+    )
+    this.#policy.onProbe(value.length, clock.now() - startedAt)
+    this.#probe = undefined
+  }
+}
+
+function incompressibleBytes(size: number, random: Random): Uint8Array {
+  const words = new Uint32Array(Math.ceil(size / 4))
+  for (let index = 0; index < words.length; index++) words[index] = random.uint32()
+  return new Uint8Array(words.buffer)
+}
