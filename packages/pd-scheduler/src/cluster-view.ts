@@ -21,6 +21,7 @@ export interface StoreView {
   readonly availableBytes: number
   /** The maximum of the store's sending, receiving and applying snapshot counts. */
   readonly snapshotCount: number
+  /** The leader weight is lower than configured while a store that was slow gets its leaders back. */
   readonly weights: StoreWeights
   /** False if the store has been flapping. Balancers transfer no leaders to it until it has stayed up for a while. */
   readonly isStable: boolean
@@ -34,7 +35,7 @@ export interface StoreView {
   readonly isLeaderAvoided: boolean
   /** Time of the last store heartbeat, Unix ms; 0 if there was none since PD started. */
   readonly reportedAtMs: number
-  /** The store's slow score, from 1 (healthy) to 100 (slow). */
+  /** From 1 (healthy) to 100, for a store whose disk is clearly slower than those of its peers. */
   readonly slowScore: number
   /** P99 latency from proposal to commit in the last heartbeat interval, in ms; `undefined` if unknown. */
   readonly commitLatencyMs: number | undefined

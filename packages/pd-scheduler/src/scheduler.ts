@@ -116,6 +116,8 @@ export interface SchedulerInstance {
   readonly pausedStores?: readonly StoreId[]
   /** Stores to which other schedulers move leaders only as a last resort. To change it, assign a new array. */
   readonly avoidedStores?: readonly StoreId[]
+  /** Scales the store's leader weight for all schedulers, by 0 to 1. Default: 1. */
+  leaderWeightFactor?(id: StoreId, now: Instant): number
   plan(view: ClusterView, context: ScheduleContext): ScheduleResult
 }
 

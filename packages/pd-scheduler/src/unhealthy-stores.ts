@@ -1,4 +1,4 @@
-import type { KeyRange, StoreId } from '@stratakv/core'
+import type { Instant, KeyRange, StoreId } from '@stratakv/core'
 import * as v from 'valibot'
 import type { ClusterView, StoreView } from './cluster-view.ts'
 import { jsonInteger } from './json-validation.ts'
@@ -18,6 +18,8 @@ export interface EvictionPolicy {
    * previous eviction state.
    */
   isHealthy(store: StoreView): boolean
+  /** The time over which a recovered store's share of the leaders grows back. Default: at once. */
+  readonly rampUpMs?: number
   /** Describes the store's problem, such as `store 2 is slow`. */
   describe(id: StoreId): string
   /** The status message when no store is affected. */
@@ -30,8 +32,8 @@ export interface EvictionPolicy {
  */
 const stabilityOptions = { toleratedFlaps: 1, waitMs: 300_000, maxWaitMs: 3_600_000 }
 
-/** Interval between runs. Stores report their stats every 10 s. */
-const pollIntervalMs = 1000
+/** Interval between runs. Stores report a change of their health at once. */
+const pollIntervalMs = 500
 
 const evictStoresField = 'evict-stores'
 const allKeys: KeyRange = { start: new Uint8Array(0), end: new Uint8Array(0) }
@@ -58,6 +60,7 @@ class UnhealthyStoreEvictor implements SchedulerInstance {
   readonly #policy: EvictionPolicy
   readonly #stability = new StoreStability(stabilityOptions)
   #evicted: readonly StoreId[]
+  readonly #releasedAt = new Map<StoreId, Instant>()
 
   constructor(name: string, evicted: readonly StoreId[], policy: EvictionPolicy) {
     this.name = name
@@ -73,9 +76,17 @@ class UnhealthyStoreEvictor implements SchedulerInstance {
     return this.#evicted
   }
 
+  leaderWeightFactor(id: StoreId, now: Instant): number {
+    const { rampUpMs } = this.#policy
+    const releasedAt = this.#releasedAt.get(id)
+    return rampUpMs === undefined || releasedAt === undefined ? 1 : Math.min(1, (now - releasedAt) / rampUpMs)
+  }
+
   plan(view: ClusterView, context: ScheduleContext): ScheduleResult {
     const before = this.#evicted
     this.#evicted = this.#selectStores(view, context)
+    for (const id of before) if (!this.#evicted.includes(id)) this.#releasedAt.set(id, context.now)
+
     const hasChanged = before.join() !== this.#evicted.join()
     const change = hasChanged ? { settings: this.settings } : {}
     if (this.#evicted.length === 0)

@@ -4,6 +4,7 @@ import { checkNodes } from './health/node-checks.ts'
 import { type ClusterProblem, type Diagnosis, type ProblemAction, problemTypes } from './health/problem.ts'
 import { checkRegions } from './health/region-checks.ts'
 import { checkScheduling } from './health/scheduling-checks.ts'
+import { checkSlowDisks } from './health/slow-disk-checks.ts'
 import { addressOf } from './member/member-info.ts'
 import type { EmbeddedPlacementDriver } from './placement-driver.ts'
 
@@ -18,7 +19,7 @@ const typeOrder: readonly string[] = Object.keys(problemTypes)
  */
 export function findClusterProblems(pd: EmbeddedPlacementDriver): ClusterProblem[] {
   const survey = new ClusterSurvey(pd)
-  return [checkNodes, checkRegions, checkScheduling, checkData]
+  return [checkNodes, checkSlowDisks, checkRegions, checkScheduling, checkData]
     .flatMap((check) => check(survey))
     .sort((left, right) => typeOrder.indexOf(left.type) - typeOrder.indexOf(right.type))
     .map((diagnosis) => toProblem(diagnosis, pd.clientUrls[0] ?? ''))

@@ -41,8 +41,10 @@ import {
   type RegionHeartbeatResult,
   type RegionRoutes,
   RegionsInfo,
+  SlowStoreDetector,
   StaleRegionError,
   type StoreLimitType,
+  slowScores,
   storeNotFoundError,
   validateRegionHeartbeat,
 } from '@stratakv/pd-scheduler/internal'
@@ -168,6 +170,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   readonly servingTime: ServingTime
   /** @internal */
   readonly health = new HealthHistory()
+  /** Takes serving times. */
+  readonly slowStores = new SlowStoreDetector()
   /** The members of PD, including this one. @internal */
   readonly memberHealth: () => readonly MemberHealth[]
   /** Scheduling options, which can change at run time. */
@@ -302,6 +306,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
           all: () => this.storeRecords({ includeTombstones: false }),
           get: (id) => this.storeRecord(id),
           stateName: (record) => this.storeStateName(record),
+          slowScore: (record) => this.slowScore(record),
         },
         customSchedulers: options.schedulers ?? [],
         rules: this.rules,
@@ -552,12 +557,22 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     const servingMs = this.servingTime.elapsedMs()
     this.health.onStoreHeartbeat(this.#cluster.liveStore(report.storeId), report, unixMs, servingMs)
     this.#cluster.stores.recordHeartbeat(report, unixMs, servingMs)
+    const reporting = this.storeRecords({ includeTombstones: false }).flatMap(({ meta: { id, labels }, stats }) =>
+      stats !== undefined && this.isStoreReachable(id) ? { labels, stats } : [],
+    )
+    this.slowStores.observe(reporting, servingMs)
+
     // Check all offline stores on any store's heartbeat, because a dead store sends no heartbeats itself.
     if (this.#cluster.emptyOfflineStores().length + this.#cluster.unrecordedTombstones().length > 0)
       await this.#runSerialized(() => this.#cluster.tombstoneEmptyStores())
     // A store ends its own drain, which a tombstone cannot do. After a failure, the next heartbeat tries again.
     for (const id of this.#drainedTombstones())
       await this.coordinator.schedulers.removeStore('evict-leader-scheduler', id).catch(() => {})
+  }
+
+  /** From 1 to 100, for a store whose disk is clearly slower than those of its peers. */
+  slowScore({ stats }: StoreRecord): number {
+    return stats === undefined ? slowScores.healthy : this.slowStores.scoreOf(stats, this.servingTime.elapsedMs())
   }
 
   #drainedTombstones(): StoreId[] {

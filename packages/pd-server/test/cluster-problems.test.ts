@@ -135,7 +135,8 @@ it.each<[string, Partial<StoreStats>, number]>([
   ['disk-faulty', { diskErrno: 'EROFS' }, 0],
   ['disk-faulty', { lostDirectory: 'kv' }, 0],
   ['disk-full', { availableBytes: 0, diskErrno: 'ENOSPC' }, 0],
-  ['disk-slow', { slowScore: 16 }, 0],
+  ['disk-slow', { slowScore: 100 }, 0],
+  ['disk-slow', { slowScore: 100, logLatencyMs: 700 }, 30],
   ['store-down', { hasFailed: true }, 0],
   ['store-busy', { isBusy: true }, 30],
   ['store-busy', { loopDelayMs: 800 }, 30],
@@ -470,4 +471,27 @@ describe('a PD member', () => {
     await group.clock.advance(5000)
     expect(problems()).toEqual([])
   })
+})
+
+it('names a slow disk and its regions, and never points to unsafe recovery while their quorum is alive', async () => {
+  const it = await cluster()
+  for (const id of [1, 2, 3]) it.stats[id] = { logLatencyMs: 1, applyDelayMs: id === 3 ? 9000 : 5, isBusy: id === 3 }
+  it.region = { pendingPeers: [it.peers[2]!] }
+  await it.pass(60)
+  expect(it.types()).toEqual(['disk-slow', 'under-replicated'])
+  expect(it.problem('disk-slow').message).toMatch(
+    /store 3 .* 9s late, against at most 5 ms.* only 2 current replicas: 2\.$/,
+  )
+
+  it.silent = [2]
+  await it.pass(30)
+  expect(it.problem('disk-slow').message).toMatch(/only 1 current replica: 2. The quorum needs it in 1 region/)
+
+  // The region has no leader to report it to the next PD.
+  await it.sample.reopen()
+  for (let round = 0; round < 15; round++) {
+    await it.sample.clock.advance(10_000)
+    for (const id of [1, 3]) await it.sample.pd.storeHeartbeat({ ...stats(id), ...it.stats[id] })
+  }
+  expect(it.problem('quorum-lost').runbook).toBe('docs/guides/health.md#a-disk-is-slow')
 })

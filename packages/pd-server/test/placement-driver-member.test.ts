@@ -123,6 +123,22 @@ describe('a group of members', () => {
     await group.stop()
   })
 
+  it.each([
+    ['moves when its disk is much slower than the others', 1, false],
+    ['stays when all disks are equally slow', 200, true],
+  ])('the leadership %s', async (_, othersSyncMs, stays) => {
+    const group = new MemberGroup(12)
+    await group.start()
+    const leader = await group.leader()
+    for (const machine of group.machines) machine.syncMs = machine === leader ? 200 : othersSyncMs
+    for (let second = 0; second < 12; second++) {
+      leader.member!.current?.allocateIds(2000).catch(() => {})
+      await group.clock.advance(1000)
+    }
+    expect((await group.leader()) === leader).toBe(stays)
+    await group.stop()
+  })
+
   it('sends a snapshot to a member that is behind the compacted log', async () => {
     const group = new MemberGroup(6)
     await group.start()

@@ -131,3 +131,25 @@ it('a granted store whose disk fills does not keep another from being granted le
   await expect(schedulers.add('grant-leader-scheduler', { store_id: 2 })).resolves.not.toThrow()
   await sample.pd.close()
 })
+
+it('a store that is slower than its peers loses its leaders, and gets them back gradually', async () => {
+  const { sample, stores, pass } = await cluster()
+  for (const id of [1, 2, 3, 4]) stores.health.set(id, { logLatencyMs: id === 1 ? 200 : 1 })
+  await pass(30)
+  await sample.pd.coordinator.schedulers.add('shuffle-leader-scheduler', {})
+  for (let second = 0; second < 30; second++) {
+    expect(stores.leaderCount(1)).toBe(0)
+    await pass(1)
+  }
+  await sample.pd.coordinator.schedulers.remove('shuffle-leader-scheduler')
+
+  stores.health.set(1, { logLatencyMs: 1 })
+  const counts: number[] = []
+  for (let second = 0; second < 70; second++) {
+    await pass(1)
+    counts.push(stores.leaderCount(1))
+  }
+  expect(counts.filter((count) => count > 0 && count < 8).length).toBeGreaterThan(10)
+  expect(counts.at(-1)).toBe(10)
+  await sample.pd.close()
+})

@@ -1,24 +1,20 @@
 import type { SchedulerType } from '../scheduler.ts'
+import { slowScores } from '../slow-store-detector.ts'
 import { createUnhealthyStoreEvictor, type EvictionPolicy } from '../unhealthy-stores.ts'
 
 const name = 'evict-slow-store-scheduler'
 
-/**
- * Slow score thresholds, as in PD 6.1: a store's leaders are evicted at `evictScore`, unless another store has reached
- * `suspectScore`. The store counts as recovered at `recoveredScore`.
- */
-const evictScore = 100
-const suspectScore = 80
-const recoveredScore = 1
-
 const slowStorePolicy: EvictionPolicy = {
   desc: 'evict-slow-store',
   selectUnhealthy(stores) {
-    // If several stores are slow, the likely cause is the load or the network, and eviction would not help.
-    const suspects = stores.filter(({ state, slowScore }) => state === 'Up' && slowScore >= suspectScore)
-    return suspects.length === 1 ? suspects.filter(({ slowScore }) => slowScore >= evictScore) : []
+    const up = stores.filter(({ state }) => state === 'Up')
+    const slow = up.filter(({ slowScore }) => slowScore >= slowScores.slow)
+    // If half of the stores are slow, the likely cause is the load, and eviction would not help.
+    return slow.length === 1 || slow.length < up.length / 2 ? slow : []
   },
-  isHealthy: ({ slowScore }) => slowScore <= recoveredScore,
+  isHealthy: ({ slowScore }) => slowScore <= slowScores.healthy,
+  // Several times as long as it takes to notice a relapse, which then affects few regions.
+  rampUpMs: 30_000,
   describe: (id) => `store ${id} is slow`,
   idleMessage: 'no store needs eviction for slowness',
 }

@@ -5,6 +5,7 @@ import {
   formatGoDuration,
   isLowOnSpace,
   matchesLabelConstraints,
+  slowScores,
 } from '@stratakv/pd-scheduler/internal'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { StoreRecord } from '../stores.ts'
@@ -21,6 +22,8 @@ export class ClusterSurvey {
   readonly stores: readonly StoreRecord[]
   readonly down: readonly StoreRecord[]
   readonly up: readonly StoreRecord[]
+  /** The stores that are up, and whose disk is slower than their peers', or has long been slow by any standard. */
+  readonly slow: readonly StoreRecord[]
   /** For each store that is up, the regions whose peer on it has been pending or down for long. */
   readonly lagging: ReadonlyMap<StoreId, ReadonlySet<RegionId>>
   readonly #upIds: ReadonlySet<StoreId>
@@ -38,11 +41,18 @@ export class ClusterSurvey {
     this.down = this.stores.filter(isDown)
     this.up = this.stores.filter((store) => !this.down.includes(store))
     this.#upIds = new Set(idsOf(this.up))
+    this.slow = this.up.filter(
+      (store) => pd.slowScore(store) >= slowScores.slow || pd.health.durationMs(store.meta.id, 'slow') >= lastingMs,
+    )
     this.lagging = new Map([...pd.health.laggingRegions(this.nowMs - lastingMs)].filter(([id]) => this.isUp(id)))
   }
 
   isUp(id: StoreId): boolean {
     return this.#upIds.has(id)
+  }
+
+  isSlow(id: StoreId): boolean {
+    return this.slow.some(({ meta }) => meta.id === id)
   }
 
   /** The stores that are up, and whose latest heartbeat satisfies `isMatch`. */

@@ -1,5 +1,6 @@
 import type { RegionId, StoreId, StoreStats } from '@stratakv/core'
 import type { RegionState } from '@stratakv/pd-scheduler'
+import { slowScores } from '@stratakv/pd-scheduler/internal'
 import { isStoreReachable, type StoreRecord } from '../stores.ts'
 
 /** Clients notice an event loop that is blocked for this long at a time. */
@@ -13,6 +14,7 @@ const maxClockSkewMs = 1000
 const symptoms = {
   busy: ({ isBusy, loopDelayMs = 0 }: StoreStats) => isBusy || loopDelayMs > maxLoopDelayMs,
   responsive: ({ isBusy, loopDelayMs = 0 }: StoreStats) => !isBusy && loopDelayMs <= maxResponsiveDelayMs,
+  slow: ({ slowScore = slowScores.healthy }: StoreStats) => slowScore >= slowScores.slow,
   throttled: ({ isThrottled = false }: StoreStats) => isThrottled,
   skewed: (stats: StoreStats, unixMs: number) => Math.abs((stats.unixMs ?? unixMs) - unixMs) > maxClockSkewMs,
 }

@@ -6,8 +6,6 @@ import { maxQuietOffsetMs } from '../tso-clock.ts'
 import { type ClusterSurvey, formatSeconds, hasProbedSince, idsOf, lastingMs, pluralize } from './cluster-survey.ts'
 import type { Diagnosis } from './problem.ts'
 
-/** The score at most doubles in 15 s, so a disk reaches this one only if it has been slow for a minute. */
-export const minSlowScore = 10
 /** Flow control often throttles a burst of writes for some seconds. */
 const maxThrottledMs = 60_000
 
@@ -55,14 +53,8 @@ const storeChecks: readonly StoreCheck[] = [
     action: { kind: 'free-space' },
   },
   {
-    type: 'disk-slow',
-    isAffected: ({ slowScore = 1 }) => slowScore >= minSlowScore,
-    message: 'The disk is slow: writes to the Raft log often take over 500 ms',
-    advice: 'Look for other processes that use the disk, and for errors in the kernel log.',
-  },
-  {
     type: 'store-busy',
-    isAffected: ({ storeId }, { pd }) => pd.health.busyMs(storeId) >= lastingMs,
+    isAffected: ({ storeId }, survey) => survey.pd.health.busyMs(storeId) >= lastingMs && !survey.isSlow(storeId),
     message: 'Requests wait, because the event loop is blocked, the disk stalls, or there is a backlog to apply',
     advice: "Look at the store's CPU profile and slow log in the dashboard, and at other processes on its machine.",
   },

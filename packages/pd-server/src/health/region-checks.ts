@@ -79,6 +79,13 @@ function lostQuorum(survey: ClusterSurvey, lost: readonly Region[]): Diagnosis[]
     const advice = 'Finish the unsafe recovery.'
     return [{ ...problem, advice, action: { kind: 'wait' } }, unfinishedRecovery(survey, buried)]
   }
+  // Their voters are a quorum, but have elected no leader yet.
+  const areAlive = lost.every((region) => formsQuorum(region, ({ storeId }) => survey.isUp(storeId)))
+  const slow = storeIds.filter((id) => survey.isSlow(id))
+  if (areAlive && slow.length > 0) {
+    const advice = `No data is lost. They wait for ${survey.describe(slow)} to catch up. Restart any store that is down.`
+    return [{ ...problem, advice, action: { kind: 'wait' }, runbook: 'health.md#a-disk-is-slow' }]
+  }
   if (survey.down.length + unreachable.length === 0 || unreachable.some((id) => survey.isCutOffFromPd(id))) {
     const advice = 'Their stores are running, so no data is lost. Check the network between them, and from them to PD.'
     return [{ ...problem, advice, runbook: 'health.md#a-node-is-unreachable' }]
@@ -104,15 +111,18 @@ function unfinishedRecovery(survey: ClusterSurvey, buried: readonly StoreId[]): 
 
 function laggingStores(survey: ClusterSurvey): Diagnosis[] {
   const full = survey.reporting(isFull)
-  return sorted(survey.lagging.keys()).map((id): Diagnosis => {
-    const regionIds = [...survey.lagging.get(id)!]
-    const message = `Although ${survey.describe([id])} is up, it is behind or does not respond in ${pluralize(regionIds.length, 'region')}, including region ${regionIds[0]}.`
-    const problem = { type: 'replica-lagging', storeIds: [id], message } as const
-    if (full.includes(id)) return { ...problem, advice: 'Free up its disk.', action: { kind: 'free-space' } }
-    const advice =
-      'Stop no other store meanwhile. If it does not catch up, check its disk, the network to it, and the logs for snapshots that fail.'
-    return { ...problem, advice }
-  })
+  // The report of a slow disk lists its regions.
+  return sorted(survey.lagging.keys())
+    .filter((id) => !survey.isSlow(id))
+    .map((id): Diagnosis => {
+      const regionIds = [...survey.lagging.get(id)!]
+      const message = `Although ${survey.describe([id])} is up, it is behind or does not respond in ${pluralize(regionIds.length, 'region')}, including region ${regionIds[0]}.`
+      const problem = { type: 'replica-lagging', storeIds: [id], message } as const
+      if (full.includes(id)) return { ...problem, advice: 'Free up its disk.', action: { kind: 'free-space' } }
+      const advice =
+        'Stop no other store meanwhile. If it does not catch up, check its disk, the network to it, and the logs for snapshots that fail.'
+      return { ...problem, advice }
+    })
 }
 
 function underReplicated(survey: ClusterSurvey, regions: readonly Region[]): Diagnosis[] {

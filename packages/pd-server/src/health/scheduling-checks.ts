@@ -2,7 +2,7 @@ import type { StoreId } from '@stratakv/core'
 import { parseStoreDrain } from '@stratakv/core/internal'
 import { defaultPdConfig, pdOptions } from '@stratakv/pd-scheduler/internal'
 import { type ClusterSurvey, formatSeconds, idsOf, lastingMs, pluralize } from './cluster-survey.ts'
-import { isFull, minSlowScore } from './node-checks.ts'
+import { isFull } from './node-checks.ts'
 import type { Diagnosis, ProblemAction } from './problem.ts'
 
 /** Moving a region of the default size takes seconds. */
@@ -72,7 +72,7 @@ function pausedScheduling({ pd, stores }: ClusterSurvey): Diagnosis[] {
 function evictedStores(survey: ClusterSurvey): Diagnosis[] {
   const { pd } = survey
   // Leaders must not return to a store that cannot serve them.
-  const unfit = survey.reporting((stats) => stats.isBusy || isFull(stats) || (stats.slowScore ?? 1) >= minSlowScore)
+  const unfit = survey.reporting((stats) => stats.isBusy || isFull(stats) || survey.isSlow(stats.storeId))
   const fit = survey.up.filter(({ meta: { id } }) => !unfit.includes(id) && !survey.lagging.has(id))
 
   return pd.coordinator.schedulers.list().flatMap(({ name, settings }) => {

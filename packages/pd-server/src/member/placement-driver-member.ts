@@ -500,10 +500,10 @@ export class PlacementDriverMember {
       if (this.#isStopped) return
       this.#scheduleTick()
       this.#node.tick()
+      const isStalled = this.#node.oldestWriteAgeMs > maxStalledTimeouts * this.#electionTimeoutMs
       // A leader that has removed itself transfers leadership on a tick rather than immediately: the other members
       // cannot take over until they have applied the removal.
-      if (this.#isRemoved || this.#node.oldestWriteAgeMs > maxStalledTimeouts * this.#electionTimeoutMs)
-        this.#leaderTransfer.tryStart()
+      if (this.#isRemoved || isStalled || this.#node.isDiskSlow) this.#leaderTransfer.tryStart()
       // Failures are retried on the next tick.
       this.#membershipChanges.promote().catch(rethrowUnexpected)
       if (++this.#tickCount % Math.ceil(purgeIntervalMs / this.#timing.tickMs) === 0)

@@ -143,6 +143,7 @@ export class Coordinator {
         flows: this.flows,
         stability: this.#stability,
         isLeaderTransferPaused: (id) => this.schedulers?.isLeaderTransferPaused(id) ?? false,
+        leaderWeightFactor: (id) => this.schedulers?.leaderWeightFactor(id) ?? 1,
         isLeaderAvoided: (id) => this.schedulers?.isLeaderAvoided(id) ?? false,
       },
       settings,

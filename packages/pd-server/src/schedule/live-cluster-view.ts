@@ -30,6 +30,7 @@ export interface StoreLookup {
   all(): readonly StoreRecord[]
   get(id: StoreId): StoreRecord | undefined
   stateName(record: StoreRecord): StoreStateName
+  slowScore(record: StoreRecord): number
 }
 
 export interface LiveClusterViewDeps {
@@ -53,6 +54,7 @@ export interface LiveClusterViewDeps {
    * {@link LiveClusterView.refresh} when the result changes.
    */
   isLeaderAvoided(id: StoreId): boolean
+  leaderWeightFactor(id: StoreId): number
 }
 
 /** Maximum number of recent splits tracked. The oldest is evicted first. */
@@ -189,13 +191,13 @@ export class LiveClusterView implements ClusterView {
         stats?.receivingSnapshotCount ?? 0,
         stats?.applyingSnapshotCount ?? 0,
       ),
-      weights,
+      weights: { leader: weights.leader * this.#deps.leaderWeightFactor(meta.id), region: weights.region },
       isStable: this.#deps.stability.isStable(meta.id, this.#deps.clock.now()),
       isLeaderRejected,
       isLeaderTransferPaused: this.#deps.isLeaderTransferPaused(meta.id) || isLeaderRejected,
       isLeaderAvoided: this.#deps.isLeaderAvoided(meta.id),
       reportedAtMs: lastHeartbeatMs,
-      slowScore: stats?.slowScore ?? 1,
+      slowScore: this.#deps.stores.slowScore(record),
       commitLatencyMs: stats?.commitLatencyMs,
       loopDelayMs: stats?.loopDelayMs,
       load: this.#deps.regions.storeLoad(meta.id),

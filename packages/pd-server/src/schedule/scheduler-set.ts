@@ -100,6 +100,14 @@ export class SchedulerSet {
     return this.#avoidedStores.has(id)
   }
 
+  /** Below 1 while a store that has recovered gets its leaders back. */
+  leaderWeightFactor(id: StoreId): number {
+    const now = this.#deps.clock.now()
+    let factor = 1
+    for (const { scheduler } of this.#controllers.values()) factor *= scheduler.leaderWeightFactor?.(id, now) ?? 1
+    return factor
+  }
+
   /**
    * Adds a scheduler from an API request. For evict-leader and grant-leader, which have one scheduler for several
    * stores, the request adds a store to the existing scheduler. Resolves to the scheduler's name when the change is

@@ -91,7 +91,7 @@ function clusterStatus(pd: EmbeddedPlacementDriver, records: readonly StoreRecor
   return {
     ...status,
     store_low_space_count: live.filter(isLowOnSpace).length,
-    store_slow_count: live.filter(({ stats }) => (stats?.slowScore ?? 0) >= minSlowScore).length,
+    store_slow_count: live.filter((record) => pd.slowScore(record) >= minSlowScore).length,
     region_count: sum(({ meta }) => pd.regions.storeLoad(meta.id).regionCount),
     leader_count: sum(({ meta }) => pd.regions.storeLoad(meta.id).leaderCount),
     storage_size: sum(({ stats }) => stats?.usedBytes ?? 0),

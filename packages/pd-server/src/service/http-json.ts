@@ -64,7 +64,7 @@ export function storeJson(pd: EmbeddedPlacementDriver, record: StoreRecord): Jso
         clampWeight(record.weights.region),
       region_size: load.regionSizeMiB,
       pending_peer_count: load.pendingPeerCount || undefined,
-      slow_score: stats?.slowScore ?? 0,
+      slow_score: stats?.slowScore === undefined ? 0 : pd.slowScore(record),
       sending_snap_count: stats?.sendingSnapshotCount || undefined,
       receiving_snap_count: stats?.receivingSnapshotCount || undefined,
       is_busy: stats?.isBusy || undefined,

@@ -1,0 +1,126 @@
+import type { Instant, StoreId, StoreLabel, StoreStats } from '@stratakv/core'
+import { labelValue } from './placement/placement-rule.ts'
+
+/** A store that is up, with its latest heartbeat. */
+export interface ReportingStore {
+  readonly labels: readonly StoreLabel[]
+  readonly stats: StoreStats
+}
+
+const diskMetrics = ['logLatencyMs', 'applyDelayMs', 'compactionMs'] as const
+type DiskMetric = (typeof diskMetrics)[number]
+
+/** How a store was last seen to be worse than its peers. */
+export interface Slowness {
+  readonly metric: DiskMetric
+  readonly ms: number
+  readonly peerMs: number
+}
+
+/** Clients hardly notice less than this, however fast the other stores are. */
+const minSlowMs: Readonly<Record<DiskMetric, number>> = { logLatencyMs: 20, applyDelayMs: 250, compactionMs: 8000 }
+const slowRatio = 5
+/** A slow store has to get this much below both limits to recover. */
+const recoveryFactor = 2
+/** Stores report a change at once. So if all disks have slowed down, the other reports arrive within this time. */
+const confirmMs = 2000
+const recoveryMs = 10_000
+/** A busy region slows down all three of its stores, which is not the fault of their disks. */
+const maxSlowHosts = 2
+
+/** The range of PD's slow score. Between the two, a store is neither evicted nor released. */
+export const slowScores = { healthy: 1, suspect: 50, slow: 100 } as const
+
+export function isClearlySlower({ metric, ms, peerMs }: Slowness): boolean {
+  return ms >= Math.max(minSlowMs[metric], slowRatio * peerMs)
+}
+
+interface Suspect {
+  readonly since: Instant
+  readonly slowness: Slowness
+  /** Set while the store is no longer worse than its peers. */
+  recoveringSince: Instant | undefined
+}
+
+/**
+ * Finds the stores whose disks are clearly slower than those of their peers. Stores on one host may share a disk, so they
+ * count as one. Only a minority can be slow, because leaders need somewhere better to go.
+ *
+ * TiKV 6.1 has each store compare its log latency with 500 ms instead, which misses a disk that is merely a hundred
+ * times slower than the others.
+ */
+export class SlowStoreDetector {
+  readonly #suspects = new Map<StoreId, Suspect>()
+  /** The stores that may be slow, but have no peer to be compared with. A new PD leader begins like that. */
+  #undecided: readonly StoreId[] = []
+
+  /** Must be called after each store heartbeat. */
+  observe(stores: readonly ReportingStore[], now: Instant): void {
+    const measured = stores.filter(({ stats }) => stats.logLatencyMs !== undefined)
+    const metrics = diskMetrics.map((metric) => ({
+      metric,
+      peerMs: referenceMs(measured, metric),
+    }))
+    const throttled = measured.filter(({ stats }) => stats.isThrottled)
+    const ids = new Set(measured.map(({ stats }) => stats.storeId))
+    for (const id of this.#suspects.keys()) if (!ids.has(id)) this.#suspects.delete(id)
+
+    const undecided: StoreId[] = []
+    for (const { stats } of measured) {
+      const isSlow = this.slowness(stats.storeId, now) !== undefined
+      const factor = isSlow ? recoveryFactor : 1
+      // A store that throttles its clients has no apply backlog, although its disk is at its limit. Its compaction shows that.
+      const counts: Record<DiskMetric, boolean> = {
+        logLatencyMs: true,
+        applyDelayMs: throttled.every((peer) => peer.stats === stats),
+        compactionMs: stats.isThrottled === true,
+      }
+      const slowness = metrics
+        .filter(({ metric }) => isSlow || counts[metric])
+        .map(({ metric, peerMs = 0 }) => ({ metric, ms: stats[metric] ?? 0, peerMs }))
+        .find((each) => isClearlySlower({ ...each, ms: factor * each.ms }))
+      const hasPeers = metrics[0]!.peerMs !== undefined
+      if (slowness !== undefined && !hasPeers) undecided.push(stats.storeId)
+      else this.#record(stats.storeId, slowness, now)
+    }
+    this.#undecided = undecided
+  }
+
+  /** Returns why the store counts as slow, or `undefined` if it does not. */
+  slowness(id: StoreId, now: Instant): Slowness | undefined {
+    const suspect = this.#suspects.get(id)
+    if (suspect === undefined || now - suspect.since < confirmMs) return undefined
+    return now - (suspect.recoveringSince ?? now) < recoveryMs ? suspect.slowness : undefined
+  }
+
+  /** One of {@link slowScores}. A store of version 0.1.0 reports no latencies, and keeps the score that it reports. */
+  scoreOf({ storeId, logLatencyMs, slowScore = slowScores.healthy }: StoreStats, now: Instant): number {
+    if (logLatencyMs === undefined) return slowScore
+    if (this.slowness(storeId, now) !== undefined) return slowScores.slow
+    const suspect = this.#suspects.get(storeId)
+    const isSuspect =
+      (suspect !== undefined && suspect.recoveringSince === undefined) || this.#undecided.includes(storeId)
+    return isSuspect ? slowScores.suspect : slowScores.healthy
+  }
+
+  #record(id: StoreId, slowness: Slowness | undefined, now: Instant): void {
+    const suspect = this.#suspects.get(id)
+    const isSlow = this.slowness(id, now) !== undefined
+    if (slowness !== undefined) {
+      const isContinued = suspect !== undefined && (isSlow || suspect.recoveringSince === undefined)
+      this.#suspects.set(id, { since: isContinued ? suspect.since : now, slowness, recoveringSince: undefined })
+    } else if (isSlow) suspect!.recoveringSince ??= now
+    else this.#suspects.delete(id)
+  }
+}
+
+/** The value of the worst host beyond those that may be slow; `undefined` if there is only one host. */
+function referenceMs(stores: readonly ReportingStore[], metric: DiskMetric): number | undefined {
+  const worstByHost = new Map<string | StoreId, number>()
+  for (const { labels, stats } of stores) {
+    const host = labelValue(labels, 'host') || stats.storeId
+    worstByHost.set(host, Math.max(worstByHost.get(host) ?? 0, stats[metric] ?? 0))
+  }
+  const minorityCount = Math.max(1, Math.floor((worstByHost.size - 1) / 2))
+  return [...worstByHost.values()].sort((left, right) => right - left)[Math.min(maxSlowHosts, minorityCount)]
+}

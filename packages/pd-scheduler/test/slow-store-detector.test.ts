@@ -1,0 +1,69 @@
+import type { StoreStats } from '@stratakv/core'
+import { expect, it } from 'vitest'
+import { SlowStoreDetector } from '../src/slow-store-detector.ts'
+
+/** A number is a log latency. */
+type Report = number | (Partial<StoreStats> & { readonly host?: string })
+
+/** Returns a function that reports all stores, and gives their scores `waitMs` later. */
+function detect() {
+  const detector = new SlowStoreDetector()
+  let now = 0
+  return (reports: readonly Report[], waitMs = 2000) => {
+    const stores = reports.map((report, storeId) => {
+      const { host = '', ...stats } = typeof report === 'number' ? { logLatencyMs: report } : report
+      return { labels: [{ key: 'host', value: host }], stats: { storeId, logLatencyMs: 1, ...stats } as StoreStats }
+    })
+    detector.observe(stores, now)
+    now += waitMs
+    return stores.map(({ stats }) => detector.scoreOf(stats, now))
+  }
+}
+
+const onHost = { host: 'a', logLatencyMs: 200 }
+
+it.each<[string, Report[], number[]]>([
+  ['one slow log', [200, 1, 2], [0]],
+  ['one apply backlog', [1, { applyDelayMs: 900 }, 1], [1]],
+  ['one of the two stores that are up', [200, 1], [0]],
+  ['two of five', [200, 90, 1, 1, 1], [0, 1]],
+  ['the stores of one host', [onHost, onHost, onHost, 1, 1], [0, 1, 2]],
+  ['a difference that clients do not notice', [10, 0.1, 0.1], []],
+  ['equally slow disks', [600, 200, 300], []],
+  ['a majority', [200, 200, 1], []],
+  ['the three stores of a busy region', [200, 200, 200, 1, 1, 1, 1, 1, 1], []],
+  ['a backlog while its leader throttles', [{ applyDelayMs: 900 }, { isThrottled: true }, 1], []],
+  [
+    'a throttled leader whose peers compact with ease',
+    [{ isThrottled: true, compactionMs: 20_000 }, { compactionMs: 2000 }, 1],
+    [0],
+  ],
+  [
+    'a throttled leader whose peers compact as long',
+    [{ isThrottled: true, compactionMs: 20_000 }, { compactionMs: 9000 }, 1],
+    [],
+  ],
+  ['a long compaction that delays nobody', [{ compactionMs: 20_000 }, 1, 1], []],
+  ['a single store', [900], []],
+])('judges %s', (_, reports, slow) => {
+  expect(detect()(reports).flatMap((score, id) => (score === 100 ? id : []))).toEqual(slow)
+})
+
+it('waits for the other reports when all disks slow down', () => {
+  const report = detect()
+  expect(report([200, 1, 1], 1500)).toEqual([50, 1, 1])
+  expect(report([200, 200, 200])).toEqual([1, 1, 1])
+})
+
+it('releases a store once it has been well within the limits for ten seconds', () => {
+  const report = detect()
+  report([25, 1, 1])
+  expect(report([15, 1, 1], 60_000)[0]).toBe(100)
+  expect(report([1, 1, 1], 9000)[0]).toBe(100)
+  expect(report([1, 1, 1], 1000)[0]).toBe(1)
+  expect(report([25, 1, 1], 1000)[0], 'a relapse needs confirmation too').toBe(50)
+})
+
+it('does not release a slow store that is the first to report to a new PD leader', () => {
+  expect(detect()([200])).toEqual([50])
+})

@@ -1,0 +1,46 @@
+import type { Instant, LogIndex } from '@stratakv/core'
+import { isClearlySlower } from '@stratakv/pd-scheduler/internal'
+
+const minSlowWrites = 3
+/** By then, this leader has evicted the leaders of a store on the same disk. Its successor would have to start over. */
+const minSlowMs = 8000
+
+/**
+ * Tells a leader that its disk is clearly slower than its followers'. They write each entry at the same time as it does,
+ * so it compares its own write with the time that they need to commit the entry without it.
+ */
+export class LeaderDiskMonitor {
+  /** The write that is being timed. */
+  #write: { readonly index: LogIndex; readonly startedAt: Instant; committedAt?: Instant } | undefined
+  /** The consecutive slow writes up to the last one. */
+  #streak: { readonly since: Instant; readonly until: Instant; readonly count: number } | undefined
+
+  get isSlow(): boolean {
+    const streak = this.#streak
+    return streak !== undefined && streak.count >= minSlowWrites && streak.until - streak.since >= minSlowMs
+  }
+
+  /** Must be called when the member's role changes, and when it starts a leader transfer. */
+  reset(): void {
+    this.#write = undefined
+    this.#streak = undefined
+  }
+
+  /** @param index the last entry of the write */
+  onWriteStarted(index: LogIndex, now: Instant): void {
+    this.#write ??= { index, startedAt: now }
+  }
+
+  onCommitted(index: LogIndex, now: Instant): void {
+    if (this.#write !== undefined && index >= this.#write.index) this.#write.committedAt ??= now
+  }
+
+  onWritten(index: LogIndex, now: Instant): void {
+    if (this.#write?.index !== index) return
+    const { startedAt, committedAt = now } = this.#write
+    const { since = startedAt, count = 0 } = this.#streak ?? {}
+    const isSlow = isClearlySlower({ metric: 'logLatencyMs', ms: now - startedAt, peerMs: committedAt - startedAt })
+    this.#write = undefined
+    this.#streak = isSlow ? { since, until: now, count: count + 1 } : undefined
+  }
+}
