@@ -1,11 +1,12 @@
-import { randomBelow, type SeededRandom } from '@stratakv/core'
+import { randomBelow, type SeededRandom, type Timer } from '@stratakv/core'
 import { pick } from '../pick.ts'
-import { healthyDisk } from '../world/machine-disk.ts'
+import { type DiskBehavior, healthyDisk } from '../world/machine-disk.ts'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 import { hasUnappliedCommits } from './bounds.ts'
+import { type Movements, noMovements } from './movements.ts'
 import type { ClusterNode } from './nodes.ts'
 import { loadBytesPerSecond } from './overwrites.ts'
-import { reserveBytes } from './settings.ts'
+import { minuteMs, reserveBytes } from './settings.ts'
 
 export interface FaultContext {
   readonly cluster: SimulatedCluster
@@ -19,6 +20,8 @@ export interface FaultContext {
 export interface LastingFault {
   /** For each list, the health report must have a problem of one of these types that names the victim. */
   readonly expectedProblems: readonly (readonly string[])[]
+  /** The most that may move within this time of the fault, while the operator does nothing. Default: no bound. */
+  maxMovements?(elapsedMs: number): Movements
   /** Called regularly while the fault lasts. True as long as it has had no effect, so that there is nothing to report. */
   isLatent?(): boolean
   /** Called regularly while the fault lasts. Returns a violation. */
@@ -29,6 +32,40 @@ export interface LastingFault {
 const occupiedPath = '/another-program'
 /** A slow engine has an effect once entries wait for it at this many checks in a row. */
 const minDelayedChecks = 3
+
+/** Detection takes six seconds from the first slow write, and the workload pauses for up to five. */
+const maxEvictionMs = 25_000
+
+const slowSyncs = (random: SeededRandom) => ({ syncMs: pick(random, [60, 200, 1200 + randomBelow(random, 1000)]) })
+const slowEngine = (random: SeededRandom) => ({ engineBytesPerSecond: loadBytesPerSecond / pick(random, [8, 32]) })
+
+/**
+ * The leaders may leave, return and leave again. From then on, a store must be healthy for five minutes before they
+ * return. A region may get a snapshot after each of four probes, and then once in as long.
+ */
+function dampedMovements(elapsedMs: number): Movements {
+  const periodCount = Math.floor(elapsedMs / (4.5 * minuteMs))
+  return { transfers: 3 + 2 * periodCount, snapshots: 4 + periodCount }
+}
+
+/** Switches a disk between `slow` and healthy, until the returned function is called. */
+function alternate(
+  { cluster, victim }: FaultContext,
+  slow: Partial<DiskBehavior>,
+  durationMs: (isSlow: boolean) => number,
+) {
+  const { behavior } = victim.store.disk
+  let timer: Timer
+  const enter = (isSlow: boolean) => {
+    Object.assign(behavior, isSlow ? slow : healthyDisk)
+    timer = cluster.clock.after(durationMs(isSlow), () => enter(!isSlow))
+  }
+  enter(true)
+  return () => {
+    timer.cancel()
+    Object.assign(behavior, healthyDisk)
+  }
+}
 
 export const lastingFaults: Readonly<Record<string, (context: FaultContext) => LastingFault | Promise<LastingFault>>> =
   {
@@ -81,19 +118,63 @@ export const lastingFaults: Readonly<Record<string, (context: FaultContext) => L
       }
     },
 
-    'slow disk'({ victim: { store }, random }) {
-      store.disk.behavior.syncMs = 1200 + randomBelow(random, 1000)
+    'slow disk'({ cluster, victim: { store, pd }, random }) {
+      const disks = [store.disk, pd!.disk]
+      const slow = slowSyncs(random)
+      for (const { behavior } of disks) Object.assign(behavior, slow)
+      let checkAt = cluster.clock.now() + maxEvictionMs + 10 * slow.syncMs
       return {
-        expectedProblems: [['disk-slow', 'store-busy', 'replica-lagging']],
-        end: () => void Object.assign(store.disk.behavior, healthyDisk),
+        expectedProblems: [['disk-slow']],
+        maxMovements: dampedMovements,
+        async check() {
+          if (cluster.clock.now() < checkAt) return undefined
+          // Later, the operator may stop the nodes that could take over.
+          checkAt = Number.POSITIVE_INFINITY
+          if (cluster.pdLeaderMachine === pd) return `${pd!.host} still leads PD`
+          return store.running!.node.store.leaderRegions.length > 0 ? `${store.host} still has leaders` : undefined
+        },
+        end() {
+          for (const { behavior } of disks) Object.assign(behavior, healthyDisk)
+        },
+      }
+    },
+
+    'flapping disk'(context) {
+      const { random } = context
+      const end = alternate(
+        context,
+        pick(random, [slowSyncs, slowEngine])(random),
+        () => 5000 + randomBelow(random, minuteMs),
+      )
+      return { expectedProblems: [], maxMovements: dampedMovements, end }
+    },
+
+    'brief disk pauses'(context) {
+      const end = alternate(context, { syncMs: 1000 }, (isSlow) =>
+        isSlow ? 1000 : 10_000 + randomBelow(context.random, 20_000),
+      )
+      return { expectedProblems: [], maxMovements: () => noMovements, end }
+    },
+
+    'equally slow disks'({ cluster: { machines, pdMachines }, random }) {
+      const disks = [...machines, ...pdMachines].map(({ disk }) => disk)
+      const syncMs = pick(random, [30, 100, 300])
+      for (const { behavior } of disks) behavior.syncMs = syncMs
+      return {
+        expectedProblems: [],
+        maxMovements: () => noMovements,
+        end() {
+          for (const { behavior } of disks) Object.assign(behavior, healthyDisk)
+        },
       }
     },
 
     'slow apply'({ victim: { store }, random }) {
-      store.disk.behavior.engineBytesPerSecond = loadBytesPerSecond / pick(random, [8, 32])
+      Object.assign(store.disk.behavior, slowEngine(random))
       let delayedChecks = 0
       return {
-        expectedProblems: [['store-busy', 'replica-lagging']],
+        expectedProblems: [['disk-slow', 'store-busy', 'replica-lagging']],
+        maxMovements: dampedMovements,
         // The write-back buffer merges overwrites, so a store without the busiest region may keep up.
         isLatent() {
           if (delayedChecks < minDelayedChecks) delayedChecks = hasUnappliedCommits(store) ? delayedChecks + 1 : 0

@@ -8,6 +8,7 @@ import { boundaryKey } from '../world/region-keys.ts'
 import { SimulatedCluster } from '../world/simulated-cluster.ts'
 import { backlogMs, findExceededBound } from './bounds.ts'
 import { type LastingFault, lastingFaults } from './faults.ts'
+import { watchMovements } from './movements.ts'
 import { ClusterNode } from './nodes.ts'
 import { Operator } from './operator.ts'
 import { loadBytesPerSecond, Overwrites, splitKeys } from './overwrites.ts'
@@ -18,6 +19,8 @@ const checkIntervalMs = 5000
 const faultMinutes = [5, 5, 15, 15, 45, 120]
 /** Not a fault that lasts: the operator restarts a node whose engine is only a little faster than the load. */
 const slowRestart = 'restart with a backlog'
+/** Nothing may move during these, so the leaders must have returned from the previous fault. */
+const faultsWithoutEffect = ['brief disk pauses', 'equally slow disks']
 const faultNames = [...Object.keys(lastingFaults), slowRestart]
 
 /**
@@ -105,6 +108,7 @@ class LastingRun {
     for (let round = 0; round < (this.#options.roundCount ?? 3); round++) {
       const name = this.#options.fault ?? pick(this.#random, faultNames)
       const victim = pick(this.#random, this.#nodes.slice(0, cluster.pdMachines.length))
+      if (faultsWithoutEffect.includes(name)) await this.#awaitBalanced()
       cluster.logger.info(`fault: ${name}, on ${victim.store.host}`)
       increment(this.faults, name)
       await (name === slowRestart ? this.#restartSlowly(victim) : this.#endure(name, victim))
@@ -151,6 +155,14 @@ class LastingRun {
       if (problems?.some(({ type }) => type === 'quorum-lost')) return `a false alarm: ${describeProblems(problems)}`
       if (cluster.clock.now() - namedAt <= maxDetectionMs) return fault.check?.()
       return `the health report does not name "${name}" on ${victim.store.host}: ${describeProblems(problems)}`
+    }
+
+    // What the operator does would move leaders too, so the cluster is left alone at first.
+    const findExcess = watchMovements(cluster)
+    while (fault.maxMovements !== undefined && cluster.clock.now() < startedAt + (2 / 3) * durationMs) {
+      await this.#advance(checkIntervalMs)
+      const excess = findExcess(fault.maxMovements(cluster.clock.now() - startedAt))
+      if (excess !== undefined) throw new Error(`with "${name}", ${excess}`)
     }
 
     const actions = [() => this.#followAdvice(), () => this.#restartByRunbook(pick(this.#random, others), minuteMs)]
@@ -201,6 +213,17 @@ class LastingRun {
     if (!isRestarted) throw new Error(`drain has refused to stop ${node.store.host} of a healthy cluster`)
     await this.#advance(2 * minuteMs)
     Object.assign(behavior, healthyDisk)
+  }
+
+  async #awaitBalanced(): Promise<void> {
+    const { cluster } = this
+    // Flap damping keeps a store evicted for up to an hour, and from balancing for ten minutes.
+    await this.#advanceUntil(70 * minuteMs, () => {
+      const schedulers = cluster.pdLeaderMachine?.current?.coordinator.schedulers
+      const summary = schedulers?.status('balance-leader-scheduler').summary ?? 'PD has no leader'
+      return /^store |^PD /.test(summary) ? summary : undefined
+    })
+    await this.#advance(2 * minuteMs)
   }
 
   #awaitHealthy(when: string): Promise<void> {

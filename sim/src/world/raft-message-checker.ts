@@ -21,6 +21,7 @@ export class RaftMessageChecker {
   readonly #entries = new Map<string, number>()
   /** A digest of all messages, in order. Two runs of the same seed produce the same digest. */
   digest = 0
+  transferCount = 0
   readonly violations: string[] = []
   /** Called when a leader tells the peer on the store `to` to take over. */
   onLeaderTransfer = (_regionId: number, _to: StoreId) => {}
@@ -35,7 +36,10 @@ export class RaftMessageChecker {
     // Tombstone messages and ExtraMessages carry a placeholder Raft message.
     if (message === undefined || fromPeer === undefined || isTombstone || extraMsg !== undefined) return
     if (!leaderOnlyTypes.has(message.msgType)) return
-    if (message.msgType === MessageType.MsgTimeoutNow) this.onLeaderTransfer(regionId, to)
+    if (message.msgType === MessageType.MsgTimeoutNow) {
+      this.transferCount++
+      this.onLeaderTransfer(regionId, to)
+    }
     const termKey = `${regionId}/${message.term}`
     const leader = this.#leaders.get(termKey)
     if (leader === undefined) this.#leaders.set(termKey, Number(fromPeer.id))
