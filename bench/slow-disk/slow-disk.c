@@ -3,6 +3,8 @@
  *   STRATA_SYNC_DELAY_US           how much longer each sync takes; 0 only counts
  *   STRATA_SYNC_COUNT_FILE         holds the number of syncs so far, as 8 native-endian bytes, even after a crash
  *   STRATA_READ_DELAY_FILE         holds how many microseconds longer each pread takes, as 8 native-endian bytes
+ *   STRATA_SYNC_DELAY_FILE         likewise, how many microseconds each sync takes on top of STRATA_SYNC_DELAY_US
+ *   STRATA_ENGINE_RATE_FILE        likewise, a write limit in bytes per second for SST, blob and WAL files; 0: no limit
  *   STRATA_TABLE_BYTES_PER_SECOND  write limit for SST and blob files over all threads; unset or 0: no limit
  *   STRATA_DISK_BYTES              the reported disk size; unset or 0: the real size
  *
@@ -22,14 +24,16 @@
 #include <time.h>
 #include <unistd.h>
 
-static struct timespec delay;
+static uint64_t sync_delay_us;
 static _Atomic uint64_t local_count;
 static _Atomic uint64_t *count = &local_count;
 static int64_t table_bytes_per_second;
 static int64_t disk_bytes;
 
-static _Atomic uint64_t no_read_delay;
-static _Atomic uint64_t *read_delay_us = &no_read_delay;
+static _Atomic uint64_t zero;
+static _Atomic uint64_t *read_delay_us = &zero;
+static _Atomic uint64_t *extra_sync_delay_us = &zero;
+static _Atomic uint64_t *engine_bytes_per_second = &zero;
 
 /* Points `number` at the file that the environment variable names, if it is set. */
 static void map_file(const char *variable, _Atomic uint64_t **number) {
@@ -45,9 +49,7 @@ static void map_file(const char *variable, _Atomic uint64_t **number) {
 
 __attribute__((constructor)) static void read_environment(void) {
   const char *text = getenv("STRATA_SYNC_DELAY_US");
-  long us = text ? atol(text) : 0;
-  delay.tv_sec = us / 1000000;
-  delay.tv_nsec = us % 1000000 * 1000;
+  sync_delay_us = text ? (uint64_t)atoll(text) : 0;
 
   text = getenv("STRATA_TABLE_BYTES_PER_SECOND");
   table_bytes_per_second = text ? atoll(text) : 0;
@@ -57,17 +59,18 @@ __attribute__((constructor)) static void read_environment(void) {
 
   map_file("STRATA_SYNC_COUNT_FILE", &count);
   map_file("STRATA_READ_DELAY_FILE", &read_delay_us);
+  map_file("STRATA_SYNC_DELAY_FILE", &extra_sync_delay_us);
+  map_file("STRATA_ENGINE_RATE_FILE", &engine_bytes_per_second);
 }
 
-static void delay_read(void) {
-  uint64_t us = atomic_load(read_delay_us);
+static void sleep_us(uint64_t us) {
   struct timespec left = {(time_t)(us / 1000000), (long)(us % 1000000 * 1000)};
   while (us > 0 && nanosleep(&left, &left) != 0) {
   }
 }
 
 ssize_t pread64(int fd, void *bytes, size_t size, off64_t offset) {
-  delay_read();
+  sleep_us(atomic_load(read_delay_us));
   return syscall(SYS_pread64, fd, bytes, size, offset);
 }
 
@@ -75,9 +78,7 @@ ssize_t pread(int fd, void *bytes, size_t size, off_t offset) { return pread64(f
 
 static void delay_sync(void) {
   atomic_fetch_add(count, 1);
-  struct timespec left = delay;
-  while (nanosleep(&left, &left) != 0) {
-  }
+  sleep_us(sync_delay_us + atomic_load(extra_sync_delay_us));
 }
 
 int fsync(int fd) {
@@ -122,19 +123,19 @@ static const int64_t burst_ns = 100000000;
  * compaction itself. */
 static const int64_t max_lead_ns = 5000000;
 
-/* The time at which the simulated disk finishes all SST writes so far. */
-static _Atomic int64_t sst_writes_done_ns;
+/* The time at which the simulated disk finishes all limited writes so far. */
+static _Atomic int64_t writes_done_ns;
 
 /* Each write reserves the next slice of disk time, and only its own thread waits for it. */
-static void throttle_sst_write(size_t bytes) {
+static void throttle_write(size_t bytes, int64_t bytes_per_second) {
   struct timespec time;
   clock_gettime(CLOCK_MONOTONIC, &time);
   int64_t now = time.tv_sec * second_ns + time.tv_nsec;
-  int64_t duration_ns = (int64_t)((double)bytes / (double)table_bytes_per_second * (double)second_ns);
-  int64_t before = atomic_load(&sst_writes_done_ns), done;
+  int64_t duration_ns = (int64_t)((double)bytes / (double)bytes_per_second * (double)second_ns);
+  int64_t before = atomic_load(&writes_done_ns), done;
   do {
     done = (before > now - burst_ns ? before : now - burst_ns) + duration_ns;
-  } while (!atomic_compare_exchange_weak(&sst_writes_done_ns, &before, done));
+  } while (!atomic_compare_exchange_weak(&writes_done_ns, &before, done));
   if (done - now < max_lead_ns) return;
   time.tv_sec = done / second_ns;
   time.tv_nsec = done % second_ns;
@@ -142,16 +143,20 @@ static void throttle_sst_write(size_t bytes) {
   }
 }
 
-static int is_sst_file(int fd) {
+static int is_limited_file(int fd, int includes_wal) {
   char link[32], path[4096];
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
   ssize_t length = readlink(link, path, sizeof path);
-  return length > 5 && (memcmp(path + length - 4, ".sst", 4) == 0 || memcmp(path + length - 5, ".blob", 5) == 0);
+  if (length <= 5) return 0;
+  if (includes_wal && memcmp(path + length - 4, ".log", 4) == 0) return 1;
+  return memcmp(path + length - 4, ".sst", 4) == 0 || memcmp(path + length - 5, ".blob", 5) == 0;
 }
 
 /* RocksDB writes its files with this function, up to 1 MiB at a time. Tiny writes are not worth the check. */
 ssize_t write(int fd, const void *bytes, size_t size) {
-  if (table_bytes_per_second > 0 && size >= 512 && is_sst_file(fd)) throttle_sst_write(size);
+  int64_t engine_limit = (int64_t)atomic_load(engine_bytes_per_second);
+  int64_t limit = engine_limit > 0 ? engine_limit : table_bytes_per_second;
+  if (limit > 0 && size >= 512 && is_limited_file(fd, engine_limit > 0)) throttle_write(size, limit);
   return syscall(SYS_write, fd, bytes, size);
 }
 

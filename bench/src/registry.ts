@@ -27,6 +27,7 @@ import { raftEngineBench } from './raft-engine/raft-engine.ts'
 import { recoveryBench } from './recovery/recovery.ts'
 import { requestCostBench } from './request-cost/request-cost.ts'
 import { scaleBench } from './scale/scale.ts'
+import { slowDiskBench } from './slow-disk/slow-disk.ts'
 import { startBench } from './start/start.ts'
 import { tenantsBench } from './tenants/tenants.ts'
 import { tidbBench } from './tidb/tidb.ts'
@@ -61,6 +62,7 @@ export const benches: readonly Bench[] = [
   asyncIoBench,
   flowControlBench,
   flowControlStandaloneBench,
+  slowDiskBench,
   pessimisticLockBench,
   idleRegionsBench,
   tsoBench,

@@ -2,32 +2,20 @@ import { scaleLinear, scaleLog } from 'd3-scale'
 import { area, line } from 'd3-shape'
 
 /** The time series of one variant. Each array has one value per second. */
-export interface ChartedVariant {
-  readonly name: string
-  readonly written: readonly number[]
-  readonly p99Ms: readonly number[]
-  readonly memtables: readonly number[]
-  readonly rejected: readonly number[]
-}
+export type ChartedVariant<Series extends string> = { readonly name: string } & Readonly<
+  Record<Series, readonly number[]>
+>
 
-const panel = { width: 196, height: 84 }
+const plotWidth = 644
+const panelHeight = 84
 const gap = { x: 28, y: 46 }
 const margin = { left: 52, top: 62, right: 12, bottom: 40 }
 
-type Series = Exclude<keyof ChartedVariant, 'name'>
-
-interface Row {
+export interface ChartRow<Series extends string> {
   readonly title: string
   readonly series: Series
   readonly isLogarithmic?: true
 }
-
-const rows: readonly Row[] = [
-  { title: 'Writes per second', series: 'written' },
-  { title: 'p99 write latency per second, ms', series: 'p99Ms', isLogarithmic: true },
-  { title: 'Immutable memtables (maximum over stores)', series: 'memtables' },
-  { title: 'Rejected writes per second', series: 'rejected' },
-]
 
 const style = `
     text { font: 12px system-ui, -apple-system, "Segoe UI", Roboto, Arial, sans-serif; fill: #4a5565; }
@@ -52,7 +40,13 @@ const style = `
  * Draws per-second charts as an SVG image, with one column per variant and one row per metric. All panels of a row have
  * the same scale.
  */
-export function drawChart(title: string, variants: readonly ChartedVariant[]): string {
+export function drawChart<Series extends string>(
+  title: string,
+  rows: readonly ChartRow<Series>[],
+  variants: readonly ChartedVariant<Series>[],
+  caption = 'Seconds',
+): string {
+  const panel = panelSize(variants.length)
   const width = margin.left + variants.length * (panel.width + gap.x) - gap.x + margin.right
   const height = margin.top + rows.length * (panel.height + gap.y) - gap.y + margin.bottom
   const columns = variants.map(({ name }, column) => {
@@ -65,12 +59,19 @@ export function drawChart(title: string, variants: readonly ChartedVariant[]): s
   <style>${style}</style>
   <rect class="page" width="${width}" height="${height}"/>
   ${[...columns, ...panels].join('\n  ')}
-  <text x="${margin.left}" y="${height - 8}">Seconds</text>
+  <text x="${margin.left}" y="${height - 8}">${caption}</text>
 </svg>
 `
 }
 
-function drawRow({ title, series, isLogarithmic }: Row, variants: readonly ChartedVariant[], top: number): string {
+const panelSize = (columnCount: number) => ({ width: (plotWidth + gap.x) / columnCount - gap.x, height: panelHeight })
+
+function drawRow<Series extends string>(
+  { title, series, isLogarithmic }: ChartRow<Series>,
+  variants: readonly ChartedVariant<Series>[],
+  top: number,
+): string {
+  const panel = panelSize(variants.length)
   const largest = Math.max(4, ...variants.flatMap((variant) => variant[series]))
   const y = isLogarithmic
     ? scaleLog([1, Math.max(10, largest)], [panel.height, 0]).nice()
@@ -102,7 +103,7 @@ function drawRow({ title, series, isLogarithmic }: Row, variants: readonly Chart
             (tick) => `<text class="number" x="-6" y="${(y(tick) + 4).toFixed(1)}">${shortNumber(tick)}</text>`,
           )),
       ...x
-        .ticks(3)
+        .ticks(Math.floor(panel.width / 50))
         .map((second) => `<text class="second" x="${x(second).toFixed(1)}" y="${panel.height + 14}">${second}</text>`),
       `<path class="area" d="${filledArea(values) ?? ''}"/>`,
       `<path class="line" d="${curve(values) ?? ''}"/>`,

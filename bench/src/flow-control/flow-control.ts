@@ -8,7 +8,7 @@ import { hasCommand } from '../kv/process.ts'
 import { type StrataCluster, startStrataCluster } from '../raft/clusters.ts'
 import { buildSlowDisk } from '../raft-engine/slow-disk.ts'
 import type { Better } from '../report.ts'
-import { type ChartedVariant, drawChart } from './chart.ts'
+import { drawChart } from './chart.ts'
 import { countLeaderChanges } from './leader-changes.ts'
 import { buildTimelineDriver, type Timeline, type TimelineDriver, type TimelineLoad } from './timeline.ts'
 
@@ -50,6 +50,13 @@ const idleMs = 10_000
 const maxIdleWaitMs = 600_000
 
 const chartFile = fileURLToPath(new URL('../../../docs/flow-control.svg', import.meta.url))
+
+const chartRows = [
+  { title: 'Writes per second', series: 'written' },
+  { title: 'p99 write latency per second, ms', series: 'p99Ms', isLogarithmic: true },
+  { title: 'Immutable memtables (maximum over stores)', series: 'memtables' },
+  { title: 'Rejected writes per second', series: 'rejected' },
+] as const
 
 interface Variant {
   readonly impl: VariantName
@@ -254,16 +261,18 @@ function reportResults({ report, quick }: BenchContext, loadName: string, result
 }
 
 function chartOf(loadName: string, results: readonly VariantResult[]): string {
-  const charted = results.map(
-    ({ impl, seconds, memtables }): ChartedVariant => ({
-      name: impl,
-      written: seconds.map(({ written }) => written),
-      p99Ms: seconds.map(({ p99Ms }) => p99Ms),
-      rejected: seconds.map(({ rejected }) => rejected),
-      memtables,
-    }),
+  const charted = results.map(({ impl, seconds, memtables }) => ({
+    name: impl,
+    written: seconds.map(({ written }) => written),
+    p99Ms: seconds.map(({ p99Ms }) => p99Ms),
+    rejected: seconds.map(({ rejected }) => rejected),
+    memtables,
+  }))
+  return drawChart(
+    `Clients write ${loadName.replace('x', ' times')} as much as compaction sustains`,
+    chartRows,
+    charted,
   )
-  return drawChart(`Clients write ${loadName.replace('x', ' times')} as much as compaction sustains`, charted)
 }
 
 function writesPerSecond({ written, seconds }: Timeline): number {

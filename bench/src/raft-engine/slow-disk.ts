@@ -12,8 +12,17 @@ export interface SyncMonitor {
   count(): number
 }
 
+/** The disk of one process, which can be slowed down while it runs. 0 restores its speed. */
+export interface AdjustableDisk {
+  readonly env: Readonly<Record<string, string>>
+  setSyncDelayUs(delayUs: number): void
+  /** Limits the writes of RocksDB, but not those of the Raft log. */
+  setEngineRate(bytesPerSecond: number): void
+}
+
 /** Simulates a slow disk through `LD_PRELOAD`, so that it applies equally to RocksDB, Rust and Node. */
 export interface SlowDisk {
+  adjustable(): AdjustableDisk
   /** Returns a monitor whose environment delays each sync by `delayUs` and counts the syncs. */
   delaySyncs(delayUs: number): SyncMonitor
   /** Returns the environment for processes whose reads from files can be delayed while they run. The delay starts at 0. */
@@ -31,7 +40,21 @@ export async function buildSlowDisk(directory: string): Promise<SlowDisk | undef
   if (process.platform !== 'linux' || !(await hasCommand('cc', '--version'))) return undefined
   const library = join(directory, 'slow-disk.so')
   await runCommand('cc', ['-O2', '-shared', '-fPIC', '-o', library, sourcePath], directory)
+  const sharedNumber = () => {
+    const file = join(mkdtempSync(join(directory, 'setting-')), 'value')
+    writeFileSync(file, new BigUint64Array(1))
+    return { file, set: (value: number) => writeFileSync(file, BigUint64Array.of(BigInt(value)), { flag: 'r+' }) }
+  }
+
   return {
+    adjustable() {
+      const [delay, rate] = [sharedNumber(), sharedNumber()]
+      return {
+        env: { LD_PRELOAD: library, STRATA_SYNC_DELAY_FILE: delay.file, STRATA_ENGINE_RATE_FILE: rate.file },
+        setSyncDelayUs: delay.set,
+        setEngineRate: rate.set,
+      }
+    },
     delaySyncs(delayUs) {
       const countFile = join(mkdtempSync(join(directory, 'syncs-')), 'count')
       return {
@@ -40,12 +63,8 @@ export async function buildSlowDisk(directory: string): Promise<SlowDisk | undef
       }
     },
     delayReads() {
-      const file = join(mkdtempSync(join(directory, 'reads-')), 'delay')
-      writeFileSync(file, new BigUint64Array(1))
-      return {
-        env: { LD_PRELOAD: library, STRATA_READ_DELAY_FILE: file },
-        setDelayUs: (delayUs) => writeFileSync(file, BigUint64Array.of(BigInt(delayUs)), { flag: 'r+' }),
-      }
+      const { file, set } = sharedNumber()
+      return { env: { LD_PRELOAD: library, STRATA_READ_DELAY_FILE: file }, setDelayUs: set }
     },
     throttleSstWrites: (bytesPerSecond, diskBytes) => ({
       LD_PRELOAD: library,
