@@ -1,7 +1,13 @@
 import { KiB, MiB } from '@stratakv/core'
 import { SimulatedLsmTree } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
-import { ApplyRatePolicy, type ReplicationLimits, ReplicationPolicy } from '../src/internal.ts'
+import {
+  ApplyRatePolicy,
+  acknowledgesInTime,
+  isSnapshotUseful,
+  type ReplicationLimits,
+  ReplicationPolicy,
+} from '../src/internal.ts'
 
 const intervalMs = 250
 const idle = { bytesPerSecond: 0, delayMs: 0, regionBytes: [] as number[], isBehind: false }
@@ -54,6 +60,21 @@ describe('the replication policy', () => {
     expect(run(60_000, { isBehind: true })!.spareBytesPerSecond / MiB(2)).toBeCloseTo(1, 1)
     policy.onProbe(MiB(1), 5)
     expect(run(5000, { isBehind: true })).toBeUndefined()
+  })
+
+  it('eventually asks for a snapshot if the disk is only a little faster than the region', () => {
+    const { policy, run } = start()
+    run(5000, saturated)
+    run(10_000, { isBehind: true })
+    policy.onProbe(MiB(9), 1000)
+    expect(isSnapshotUseful(run(60_000, { isBehind: true })!, MiB(5))).toBe(false)
+    const later = run(240_000, { isBehind: true })!
+    expect([isSnapshotUseful(later, MiB(5)), isSnapshotUseful(later, MiB(10))]).toEqual([true, false])
+  })
+
+  it('neither throttles a quiet region nor withholds its snapshot, even without any throughput', () => {
+    const limits = start().run(5000, { ...saturated, bytesPerSecond: 0 })!
+    expect([acknowledgesInTime(limits, KiB(1)), isSnapshotUseful(limits, 0)]).toEqual([true, true])
   })
 
   it('probes later each time that a probe has promised too much', () => {

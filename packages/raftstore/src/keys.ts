@@ -27,7 +27,7 @@ export const storeIdentKey: Uint8Array = Uint8Array.of(localPrefix, 0x01)
  * Key that holds the first region's metadata during bootstrap, in CF default. Deleted when PD confirms the bootstrap.
  */
 export const prepareBootstrapKey: Uint8Array = Uint8Array.of(localPrefix, 0x02)
-/** Key that probes of the disk's speed put and delete in one batch, in CF default. It never exists. */
+/** Key that probes of the disk's speed put and delete in one batch, in CF raft. It never exists. */
 export const probeKey: Uint8Array = Uint8Array.of(localPrefix, 0x7d)
 /** Key that exists once the store has found that it runs from an old copy, in CF default. TiKV does not have it. */
 export const outdatedStoreKey: Uint8Array = Uint8Array.of(localPrefix, 0x7e)

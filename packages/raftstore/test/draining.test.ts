@@ -42,7 +42,7 @@ function getMergeCandidate(id: number): ApplyDelegate {
 }
 
 /** An apply loop whose batches hold one entry each. */
-function heldLoop() {
+function heldLoop(pacer = { waitMs: 0, charge() {}, onApplied() {} }) {
   const calls = new HeldCalls()
   const engine: KvEngine = Object.assign(createMemoryEngine(), { write: () => calls.hold() })
   const onFailed = (error: Error) => {
@@ -52,7 +52,7 @@ function heldLoop() {
     {
       clock: simulatedClock(),
       engine,
-      pacer: { waitMs: 0, charge() {}, onApplied() {} },
+      pacer,
       confChangeCodec: eraftConfChangeCodec,
       onFailed,
       reserveSplit: () => true,
@@ -69,7 +69,7 @@ function heldLoop() {
     const index = target.state.progress.applied.index + 1
     loop.add({
       target,
-      isPaced: false,
+      isPaced: true,
       entries: [{ type: 'normal', term: 5, index, data, context: new Uint8Array(0) }],
     })
   }
@@ -133,4 +133,24 @@ it('draining the log writer for one region finishes while another is written con
   expect([drained.isDone, all.isDone]).toEqual([true, false])
   await calls.finishOldest()
   expect(all.isDone).toBe(true)
+})
+
+it('paced regions queue in constant time, and draining one does not release the others', async () => {
+  let checkCount = 0
+  const { calls, loop, add } = heldLoop({
+    get waitMs() {
+      checkCount++
+      return 100
+    },
+    charge() {},
+    onApplied() {},
+  })
+  const targets = Array.from({ length: 100 }, (_, index) => getMergeCandidate(index + 1))
+  for (const target of targets) add(target)
+  expect(checkCount).toBeLessThan(3 * targets.length)
+
+  const drained = loop.drained(targets[50])
+  await calls.finishOldest()
+  await drained
+  expect(targets.filter(({ state }) => state.progress.applied.index > 5)).toEqual([targets[50]])
 })

@@ -17,7 +17,7 @@ const minLevel0Files = 8
  * trigger, because that slowdown costs only a millisecond per write batch. It stays below RocksDB's.
  *
  * @param maxMemtables the number of immutable memtables to stay below; values below 3 count as 3. Keep it at about half
- * of the engine's slowdown trigger: a follower is not throttled, and needs the rest while it compacts and its leader does not.
+ * of the engine's slowdown trigger: a follower needs the rest while it compacts and its leader does not.
  */
 export function adaptiveThresholds(
   maxLevel0Files: number,

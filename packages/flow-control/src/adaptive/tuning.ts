@@ -62,7 +62,7 @@ export const standaloneTuning: Tuning = {
 }
 
 /**
- * For a store in a cluster. It applies writes as a follower that flow control cannot delay, and its own followers compact
+ * For a store in a cluster. It applies writes as a follower that this policy cannot delay, and its own followers compact
  * at other times than it does. So it keeps a reserve, and avoids bursts: L0 peaks at the target, before the ramp.
  */
 export const replicatedTuning: Tuning = {

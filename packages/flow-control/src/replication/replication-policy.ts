@@ -159,7 +159,10 @@ export class ReplicationPolicy {
     }
 
     const busyCount = countBusy(regionBytes, backlogBytes)
-    const spareBytesPerSecond = now - this.#saturatedAt < settleMs ? 0 : capacityBytesPerSecond - current.bytesPerSecond
+    // After a long wait, leaders drop their margin. Otherwise a disk that is only just fast enough would never catch up.
+    const calmMs = now - this.#saturatedAt
+    const spareFactor = calmMs < settleMs ? 0 : calmMs < probeBackoff.maxMs ? 1 : catchUpFactor
+    const spareBytesPerSecond = spareFactor * (capacityBytesPerSecond - current.bytesPerSecond)
     return {
       windowBytes: Math.ceil(Math.max(totalWindowBytes / busyCount, this.#minWindowBytes * minRegionFraction)),
       bytesPerSecond: Math.max(1, Math.ceil(capacityBytesPerSecond / busyCount)),

@@ -2,7 +2,7 @@ import type { Clock, LogIndex, RaftLogChange, Random } from '@stratakv/core'
 import type { ReplicaReadGuard } from '@stratakv/core/internal'
 import type { ReplicationLimits } from '@stratakv/flow-control/internal'
 import type { ConfChangeCodec, Entry, Snapshot } from '@stratakv/raft'
-import type { AppliedEntry } from '../apply/apply-entry.ts'
+import type { AppliedEntry, ApplyDelegate } from '../apply/apply-entry.ts'
 import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import type { CommandLimits } from './command-checks.ts'
@@ -11,8 +11,8 @@ import type { ReadEntries } from './peer-storage.ts'
 
 /** The entries of all regions that a store has yet to apply. */
 export interface StoreBacklog {
-  /** How long the oldest entry had been waiting at the last tick. */
-  readonly delayMs: number
+  /** True if an entry of the replica has been waiting for an election timeout. */
+  isStuck(target: ApplyDelegate): boolean
   /** A follower with more committed entries to apply than this accepts no further ones. */
   readonly maxRegionBytes: number
 }

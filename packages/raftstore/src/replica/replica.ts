@@ -78,7 +78,6 @@ export class Replica {
   #leaderSince: Instant = 0
   /** Set while this leader cannot serve reads: the index that a follower must have applied to replace it. */
   #successorIndex: LogIndex | undefined
-  readonly #electionTimeoutMs: number
   /** Total bytes of the writes applied since the replica was opened. */
   bytesWritten = 0
   keysWritten = 0
@@ -138,7 +137,6 @@ export class Replica {
     this.#deps = deps
     this.peerTracker = new PeerTracker(this, deps)
     const electionTimeoutMs = options.electionTicks * options.baseTickMs
-    this.#electionTimeoutMs = electionTimeoutMs
     this.followers = new Followers(this, () => deps.diskSpace.usage, options)
     this.status = new StatusReporter(this, deps)
     this.#logGc = new RaftLogGc(this, electionTimeoutMs)
@@ -276,7 +274,7 @@ export class Replica {
   #stepAsideIfBacklogged(): void {
     const { clock, backlog } = this.#deps
     const isBacklogged = this.hasAppliedCurrentTerm
-      ? backlog.delayMs > this.#electionTimeoutMs
+      ? backlog.isStuck(this.applyTarget)
       : clock.now() - this.#leaderSince > maxApplyLagMs
     if (!isBacklogged || this.#isForceLeader || this.#handover.isActive) {
       this.#successorIndex = undefined
@@ -286,8 +284,7 @@ export class Replica {
     this.#successorIndex ??= this.node.lastIndex
     const index = this.#successorIndex
     const successor = this.peerTracker.others.find(
-      ({ id, role }) =>
-        role === 'voter' && this.followers.canTakeOver(id, index) && !this.followers.limits.isOverloaded(id),
+      ({ id, role }) => role === 'voter' && this.followers.canTakeOver(id, index),
     )
     if (successor !== undefined) this.transferLeader(successor.id).catch(() => {})
   }

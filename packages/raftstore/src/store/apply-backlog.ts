@@ -1,4 +1,5 @@
 import { type Clock, type Instant, MiB } from '@stratakv/core'
+import type { ApplyDelegate } from '../apply/apply-entry.ts'
 import { maxApplyLagMs } from '../replica/apply-lag.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { StoreBacklog } from '../replica/replica-options.ts'
@@ -25,7 +26,8 @@ export class ApplyBacklog implements StoreBacklog {
   #catchingUp: Replica[] = []
   /** Each backlogged region's share of the total; Infinity while the total is within its limit. */
   #shareBytes = Number.POSITIVE_INFINITY
-  #delayMs = 0
+  /** As of the last update. It spares a healthy store a search for each region. */
+  #isAnyStuck = false
 
   constructor(deps: ApplyBacklogDeps, electionTimeoutMs: number) {
     this.#deps = deps
@@ -38,13 +40,13 @@ export class ApplyBacklog implements StoreBacklog {
     this.#catchingUp = [...this.#deps.replicas.values()]
   }
 
-  get delayMs(): number {
-    return this.#delayMs
+  isStuck(target: ApplyDelegate): boolean {
+    return this.#isAnyStuck && this.#deps.applyLoop.delayMs(target) > this.#electionTimeoutMs
   }
 
   /** True if entries wait so long to be applied that a new leader on this store could not serve reads. */
   get isLong(): boolean {
-    return this.#deps.applyLoop.delayMs > maxApplyLagMs
+    return this.#deps.applyLoop.delayMs() > maxApplyLagMs
   }
 
   get maxRegionBytes(): number {
@@ -70,7 +72,7 @@ export class ApplyBacklog implements StoreBacklog {
   /** Call it periodically. */
   update(): void {
     const { replicas, logGc, applyLoop } = this.#deps
-    this.#delayMs = applyLoop.delayMs
+    this.#isAnyStuck = applyLoop.delayMs() > this.#electionTimeoutMs
 
     let totalBytes = 0
     let regionCount = 0

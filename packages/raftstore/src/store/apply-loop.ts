@@ -19,7 +19,7 @@ interface ApplyTask {
   readonly target: ApplyDelegate
   readonly entries: readonly Entry[]
   /** True for a follower's entries, which have not passed this store's admission. They wait for the {@link ApplyPacer}. */
-  readonly isPaced: boolean
+  isPaced: boolean
 }
 
 /** Keeps the entries of followers from stalling the engine. */
@@ -146,8 +146,6 @@ export class ApplyLoop {
   /** What each replica has staged since the next batch became full. */
   readonly #excessBytes = new Map<ApplyDelegate, number>()
   #pacingTimer: Timer | undefined
-  /** The tasks up to this sequence number are not paced, because `drained` waits for them. */
-  #drainedSequence = 0
   #staged: StagedTask[] = []
   /** The tasks of the batch that is being written to the engine. */
   #inFlight: readonly StagedTask[] = []
@@ -206,15 +204,21 @@ export class ApplyLoop {
     } catch (error) {
       this.#fail(error as Error)
     }
-    this.#stage()
+    // While the timer is set, the other queues have been found to wait. Checking all for each task would be quadratic.
+    if (this.#pacingTimer === undefined || (this.#queues.has(target) && !this.#mustWait(task))) this.#stage()
   }
 
-  /** How long the oldest entry has been waiting to reach the engine. Entries behind a range deletion do not count. */
-  get delayMs(): number {
+  /**
+   * How long the oldest entry, of `target` or else of all replicas, has been waiting to reach the engine. Entries behind a
+   * range deletion do not count.
+   */
+  delayMs(target?: ApplyDelegate): number {
     const now = this.#clock.now()
     let oldestAt = now
-    for (const { addedAt } of [...this.#inFlight, ...this.#staged]) oldestAt = Math.min(oldestAt, addedAt)
-    for (const tasks of this.#queues.values()) oldestAt = Math.min(oldestAt, tasks[0]!.addedAt)
+    for (const task of [...this.#inFlight, ...this.#staged])
+      if (task.target === (target ?? task.target)) oldestAt = Math.min(oldestAt, task.addedAt)
+    for (const tasks of target === undefined ? this.#queues.values() : [this.#queues.get(target)])
+      oldestAt = Math.min(oldestAt, tasks?.[0]?.addedAt ?? now)
     return now - oldestAt
   }
 
@@ -245,7 +249,8 @@ export class ApplyLoop {
     const lastSequence = this.#addedCount
     const isAwaited = (task: SequencedTask | StagedTask) =>
       task.sequence <= lastSequence && (target === undefined || task.target === target)
-    this.#drainedSequence = lastSequence
+    const waiting = [...this.#queues.values(), ...[...this.#deletions.values()].map(({ tasks }) => tasks)]
+    for (const task of waiting.flat()) if (isAwaited(task)) task.isPaced = false
     this.#stage()
 
     while (!this.#isFailed) {
@@ -301,8 +306,8 @@ export class ApplyLoop {
     this.#onFailed(error)
   }
 
-  #mustWait({ isPaced, sequence }: SequencedTask): boolean {
-    return isPaced && sequence > this.#drainedSequence && this.#pacer.waitMs > 0
+  #mustWait({ isPaced }: SequencedTask): boolean {
+    return isPaced && this.#pacer.waitMs > 0
   }
 
   /** True if the task may join the full batch. That lets it grow to twice its size. */
@@ -329,8 +334,10 @@ export class ApplyLoop {
     }
 
     this.#pacingTimer?.cancel()
+    this.#pacingTimer = undefined
     if (this.#queues.size === 0) return
     this.#pacingTimer = this.#clock.after(this.#pacer.waitMs, () => {
+      this.#pacingTimer = undefined
       this.#stage()
       this.flush()
     })

@@ -160,7 +160,7 @@ export class RaftStore {
         ...deps,
         replicas,
         diskSpace,
-        delayMs: () => Math.max(writer.delayMs, this.#applyLoop.delayMs),
+        delayMs: () => Math.max(writer.delayMs, this.#applyLoop.delayMs()),
         hasSnapshot: () => this.snapshotCounts.receiving + this.snapshotCounts.applying > 0,
         onFailed,
       },
@@ -434,7 +434,7 @@ export class RaftStore {
     return {
       logLatencyMs: this.#writer.takeLatencyMs(),
       logDelayMs: this.#writer.delayMs,
-      applyDelayMs: Math.max(this.#applyLoop.delayMs, this.#flow.lagMs),
+      applyDelayMs: Math.max(this.#applyLoop.delayMs(), this.#flow.lagMs),
       isCompacting: this.#flow.isCompacting,
     }
   }

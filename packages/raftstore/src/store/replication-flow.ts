@@ -205,8 +205,8 @@ export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
     const startedAt = clock.now()
     await engine.write(
       [
-        { type: 'put', cf: 'default', key: probeKey, value },
-        { type: 'delete', cf: 'default', key: probeKey },
+        { type: 'put', cf: 'raft', key: probeKey, value },
+        { type: 'delete', cf: 'raft', key: probeKey },
       ],
       { sync: true },
     )

@@ -72,7 +72,8 @@ export class StoreHeartbeater {
   #recovery: { report?: StoreReport } | undefined
   #lastPlanAt = Number.NEGATIVE_INFINITY
   #lastStats: StoreStats | undefined
-  #isReporting = false
+  /** The state of `reportNow`. `outdated`: it was called again while its heartbeat was in flight. */
+  #extraReport: 'none' | 'in-flight' | 'outdated' = 'none'
   #isShuttingDown = false
   #isClosed = false
 
@@ -125,14 +126,18 @@ export class StoreHeartbeater {
     this.#sendHeartbeat().catch(() => {})
   }
 
-  /** Sends an extra heartbeat, unless one is in flight. Does not wait for the response, because PD may be unreachable. */
+  /** Sends an extra heartbeat, one at a time. Does not wait for the response, because PD may be unreachable. */
   reportNow(): void {
-    if (this.#isClosed || this.#isReporting || this.#lastStats === undefined) return
-    this.#isReporting = true
+    if (this.#isClosed || this.#lastStats === undefined) return
+    this.#extraReport = this.#extraReport === 'none' ? 'in-flight' : 'outdated'
+    if (this.#extraReport === 'outdated') return
+
     void this.#sendHeartbeat()
       .catch((error) => this.#isClosed || this.#deps.pdLog.recordFailure('store heartbeat failed', error))
       .then(() => {
-        this.#isReporting = false
+        const isOutdated = this.#extraReport === 'outdated'
+        this.#extraReport = 'none'
+        if (isOutdated) this.reportNow()
       })
   }
 

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag long
 import { KiB, type RegionId, type StoreId, sleep } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { anyStoreOptions } from '../store-fixture.ts'
@@ -100,9 +100,7 @@ describe('a slow follower that the quorum does not need', () => {
     await s.end()
   })
 
-  it('gets ever fewer snapshots if its log is slow, which a probe of the engine does not show', {
-    tags: ['long'],
-  }, async () => {
+  it('gets ever fewer snapshots if its log is slow, which a probe of the engine does not show', async () => {
     const { s } = await start()
     slowDown(s, 3, 'log')
     await s.run(400_000)
@@ -156,7 +154,7 @@ describe('a slow follower that the quorum needs', () => {
       Object.assign(load, { acknowledged: 0, longestMs: 0 })
       await s.run(60_000)
       expect((load.acknowledged * valueBytes) / 60 / slowBytesPerSecond).toBeCloseTo(1, 0.6)
-      expect(load.longestMs, 'five seconds in the queue, and the window').toBeLessThan(7000)
+      expect(load.longestMs, 'five seconds at the estimated rate, and the window').toBeLessThan(8000)
       expect(s.on(1).store.admitWrite(2), 'the quiet region').toBe('admitted')
       expect(s.leader().term).toBe(term)
       await s.end()
