@@ -31,7 +31,7 @@ export interface StoreView {
   readonly isLeaderRejected: boolean
   /** True if one scheduler, such as evict-leader, has exclusive control of this store's leaders. */
   readonly isLeaderTransferPaused: boolean
-  /** True if a custom scheduler keeps leaders off this store. It then gets leaders only as a last resort. */
+  /** True if a custom scheduler, or one for unhealthy stores, keeps leaders off this store. It then gets leaders only as a last resort. */
   readonly isLeaderAvoided: boolean
   /** Time of the last store heartbeat, Unix ms; 0 if there was none since PD started. */
   readonly reportedAtMs: number

@@ -76,6 +76,11 @@ class UnhealthyStoreEvictor implements SchedulerInstance {
     return this.#evicted
   }
 
+  /** For grant-leader, which pauses its own stores and so cannot go by that. */
+  get avoidedStores(): readonly StoreId[] {
+    return this.#evicted
+  }
+
   leaderWeightFactor(id: StoreId, now: Instant): number {
     const { rampUpMs } = this.#policy
     const releasedAt = this.#releasedAt.get(id)
@@ -83,11 +88,11 @@ class UnhealthyStoreEvictor implements SchedulerInstance {
   }
 
   plan(view: ClusterView, context: ScheduleContext): ScheduleResult {
-    const before = this.#evicted
-    this.#evicted = this.#selectStores(view, context)
-    for (const id of before) if (!this.#evicted.includes(id)) this.#releasedAt.set(id, context.now)
+    const selected = this.#selectStores(view, context)
+    const hasChanged = selected.join() !== this.#evicted.join()
+    for (const id of this.#evicted) if (!selected.includes(id)) this.#releasedAt.set(id, context.now)
+    if (hasChanged) this.#evicted = selected
 
-    const hasChanged = before.join() !== this.#evicted.join()
     const change = hasChanged ? { settings: this.settings } : {}
     if (this.#evicted.length === 0)
       return { plans: [], explanation: this.#policy.idleMessage, nextRunMs: pollIntervalMs, ...change }
@@ -113,6 +118,11 @@ class UnhealthyStoreEvictor implements SchedulerInstance {
       return wasEvicted ? !this.#stability.isStable(store.id, now) : unhealthyIds.has(store.id)
     })
     this.#stability.retain(new Set(stores.map(({ id }) => id)))
-    return evicted.map(({ id }) => id)
+
+    // A store that is only waiting out its flaps is better than one that is unhealthy now.
+    const hasTarget = stores.some((store) => store.state === 'Up' && !evicted.includes(store))
+    return evicted
+      .filter((store) => hasTarget || !store.hasReported || !this.#policy.isHealthy(store))
+      .map(({ id }) => id)
   }
 }

@@ -493,5 +493,5 @@ it('names a slow disk and its regions, and never points to unsafe recovery while
     await it.sample.clock.advance(10_000)
     for (const id of [1, 3]) await it.sample.pd.storeHeartbeat({ ...stats(id), ...it.stats[id] })
   }
-  expect(it.problem('quorum-lost').runbook).toBe('docs/guides/health.md#a-disk-is-slow')
+  expect(it.problem('quorum-lost').runbook).toBe('docs/guides/health.md#a-node-is-down')
 })

@@ -153,3 +153,28 @@ it('a store that is slower than its peers loses its leaders, and gets them back 
   expect(counts.at(-1)).toBe(10)
   await sample.pd.close()
 })
+
+it('stores that have flapped take the leaders of the last other one when that turns slow', async () => {
+  const { sample, stores, pass } = await cluster()
+  for (const id of [2, 2, 3, 3, 4, 4]) {
+    stores.health.set(id, { slowScore: 100 })
+    await pass(15)
+    stores.health.delete(id)
+    await pass(15)
+  }
+  stores.health.set(1, { slowScore: 100 })
+  await pass(30)
+  expect(stores.leaderCount(1)).toBe(0)
+  await sample.pd.close()
+})
+
+it('a granted store that turns slow is given no leaders while it is evicted', async () => {
+  const { sample, stores, pass, total } = await cluster()
+  await sample.pd.coordinator.schedulers.add('grant-leader-scheduler', { store_id: 1 })
+  stores.health.set(1, { slowScore: 100 })
+  await pass(60)
+  const settled = total()
+  await pass(30)
+  expect([stores.leaderCount(1), total()]).toEqual([0, settled])
+  await sample.pd.close()
+})

@@ -46,7 +46,7 @@ function grantLeaders(
     stores.some((store) => store.id === id && isRegionInRanges(region, store.ranges))
   for (const { id, ranges } of stores) {
     const store = view.store(id)
-    if (store?.state !== 'Up' || store.isBusy) continue
+    if (store?.state !== 'Up' || store.isBusy || store.isLeaderAvoided) continue
     for (const state of sampleRegions(view.regions.followersOn(id), view, random)) {
       if (plans.length === freeSlots) return { plans, nextRunMs: 0 }
       const { region, leader } = state

@@ -79,16 +79,17 @@ function lostQuorum(survey: ClusterSurvey, lost: readonly Region[]): Diagnosis[]
     const advice = 'Finish the unsafe recovery.'
     return [{ ...problem, advice, action: { kind: 'wait' } }, unfinishedRecovery(survey, buried)]
   }
-  // Their voters are a quorum, but have elected no leader yet.
-  const areAlive = lost.every((region) => formsQuorum(region, ({ storeId }) => survey.isUp(storeId)))
-  const slow = storeIds.filter((id) => survey.isSlow(id))
-  if (areAlive && slow.length > 0) {
-    const advice = `No data is lost. They wait for ${survey.describe(slow)} to catch up. Restart any store that is down.`
-    return [{ ...problem, advice, action: { kind: 'wait' }, runbook: 'health.md#a-disk-is-slow' }]
-  }
   if (survey.down.length + unreachable.length === 0 || unreachable.some((id) => survey.isCutOffFromPd(id))) {
     const advice = 'Their stores are running, so no data is lost. Check the network between them, and from them to PD.'
     return [{ ...problem, advice, runbook: 'health.md#a-node-is-unreachable' }]
+  }
+  // With most stores down, a quorum on record may only mean that the record is out of date.
+  if (
+    survey.down.length < survey.up.length &&
+    lost.every((region) => formsQuorum(region, ({ storeId }) => survey.isUp(storeId)))
+  ) {
+    const advice = 'Most of their stores are running, and may have to catch up first. Restart those that are down.'
+    return [{ ...problem, advice, action: { kind: 'restart' }, runbook: 'health.md#a-node-is-down' }]
   }
   const advice = 'Restart the stores that are down, which loses nothing. Follow the runbook only if their data is gone.'
   return [{ ...problem, advice, action: { kind: 'restart' } }]

@@ -50,7 +50,7 @@ export interface LiveClusterViewDeps {
    */
   isLeaderTransferPaused(id: StoreId): boolean
   /**
-   * True if a custom scheduler keeps leaders off the store. The owner of the view must call
+   * True if a scheduler keeps leaders off the store. The owner of the view must call
    * {@link LiveClusterView.refresh} when the result changes.
    */
   isLeaderAvoided(id: StoreId): boolean

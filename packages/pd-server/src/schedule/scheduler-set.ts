@@ -49,7 +49,7 @@ export class SchedulerSet {
    * leaders.
    */
   #pausedStores: ReadonlySet<StoreId> = new Set()
-  /** Stores that a custom scheduler keeps leaders off. Other schedulers move leaders there only as a last resort. */
+  /** Stores that a scheduler keeps leaders off. Other schedulers move leaders there only as a last resort. */
   #avoidedStores: ReadonlySet<StoreId> = new Set()
 
   constructor(deps: SchedulerSetDeps) {
@@ -95,7 +95,7 @@ export class SchedulerSet {
     return this.#pausedStores.has(id)
   }
 
-  /** True if a custom scheduler keeps leaders off the store. */
+  /** True if a scheduler keeps leaders off the store. */
   isLeaderAvoided(id: StoreId): boolean {
     return this.#avoidedStores.has(id)
   }
