@@ -79,8 +79,12 @@ export interface StoreStats {
   readonly slowScore?: number
   /** The latency that writes to the Raft log have had throughout the last few seconds, in ms. Omitted if not measured. */
   readonly logLatencyMs?: number
+  /** Likewise, for writes to the KV engine. */
+  readonly engineLatencyMs?: number
   /** How long committed entries have had to wait throughout the last few seconds, in ms. Omitted if not measured. */
   readonly applyDelayMs?: number
+  /** How long a write waits for the event loop, in ms. This estimate has been deducted from the three values above. */
+  readonly loopWaitMs?: number
   /** For how many ms of the last 20 s the engine has had memtables to flush or files to compact. Omitted if not measured. */
   readonly compactionMs?: number
   /**

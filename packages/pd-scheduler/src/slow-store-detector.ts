@@ -5,9 +5,11 @@ import { labelValue } from './placement/placement-rule.ts'
 export interface ReportingStore {
   readonly labels: readonly StoreLabel[]
   readonly stats: StoreStats
+  /** True if its leaders are evicted because it is slow, which an earlier PD leader may have decided. */
+  readonly isEvicted: boolean
 }
 
-const diskMetrics = ['logLatencyMs', 'applyDelayMs', 'compactionMs'] as const
+const diskMetrics = ['logLatencyMs', 'engineLatencyMs', 'applyDelayMs', 'compactionMs'] as const
 type DiskMetric = (typeof diskMetrics)[number]
 
 /** How a store was last seen to be worse than its peers. */
@@ -18,7 +20,12 @@ export interface Slowness {
 }
 
 /** Clients hardly notice less than this, however fast the other stores are. */
-const minSlowMs: Readonly<Record<DiskMetric, number>> = { logLatencyMs: 20, applyDelayMs: 250, compactionMs: 8000 }
+const minSlowMs: Readonly<Record<DiskMetric, number>> = {
+  logLatencyMs: 20,
+  engineLatencyMs: 100,
+  applyDelayMs: 250,
+  compactionMs: 8000,
+}
 const slowRatio = 5
 /** A slow store has to get this much below both limits to recover. */
 const recoveryFactor = 2
@@ -59,27 +66,28 @@ export class SlowStoreDetector {
     const measured = stores.filter(({ stats }) => stats.logLatencyMs !== undefined)
     const metrics = diskMetrics.map((metric) => ({
       metric,
-      peerMs: referenceMs(measured, metric),
+      minPeerMs: referenceMs(measured, (stats) => stats[metric] ?? 0),
+      maxPeerMs: referenceMs(measured, (stats) => (stats[metric] ?? 0) + (stats.loopWaitMs ?? 0)),
     }))
     const throttled = measured.filter(({ stats }) => stats.isThrottled)
     const ids = new Set(measured.map(({ stats }) => stats.storeId))
     for (const id of this.#suspects.keys()) if (!ids.has(id)) this.#suspects.delete(id)
 
     const undecided: StoreId[] = []
-    for (const { stats } of measured) {
-      const isSlow = this.slowness(stats.storeId, now) !== undefined
+    for (const { stats, isEvicted } of measured) {
+      const isSlow = isEvicted || this.slowness(stats.storeId, now) !== undefined
       const factor = isSlow ? recoveryFactor : 1
-      // A store that throttles its clients has no apply backlog, although its disk is at its limit. Its compaction shows that.
-      const counts: Record<DiskMetric, boolean> = {
-        logLatencyMs: true,
-        applyDelayMs: throttled.every((peer) => peer.stats === stats),
-        compactionMs: stats.isThrottled === true,
-      }
+      const isPeerThrottled = throttled.some((peer) => peer.stats !== stats)
+      // A busy event loop hides how fast a peer's disk is. So it takes more to make a store slow than to keep it so.
       const slowness = metrics
-        .filter(({ metric }) => isSlow || counts[metric])
-        .map(({ metric, peerMs = 0 }) => ({ metric, ms: stats[metric] ?? 0, peerMs }))
+        .filter(({ metric }) => isSlow || showsSlowDisk(metric, stats, isPeerThrottled))
+        .map(({ metric, minPeerMs = 0, maxPeerMs = 0 }) => ({
+          metric,
+          ms: stats[metric] ?? 0,
+          peerMs: isSlow ? Math.max(minPeerMs, maxPeerMs / slowRatio) : maxPeerMs,
+        }))
         .find((each) => isClearlySlower({ ...each, ms: factor * each.ms }))
-      const hasPeers = metrics[0]!.peerMs !== undefined
+      const hasPeers = metrics[0]!.minPeerMs !== undefined
       if (slowness !== undefined && !hasPeers) undecided.push(stats.storeId)
       else this.#record(stats.storeId, slowness, now)
     }
@@ -114,12 +122,28 @@ export class SlowStoreDetector {
   }
 }
 
+/** True if a high value of the metric is enough to make a store slow. Any metric can keep it so. */
+function showsSlowDisk(metric: DiskMetric, stats: StoreStats, isPeerThrottled: boolean): boolean {
+  switch (metric) {
+    case 'logLatencyMs':
+      return true
+    case 'engineLatencyMs':
+      // A peer that throttles its clients has fast writes, although its disk is at its limit too.
+      return (stats.applyDelayMs ?? 0) >= minSlowMs.applyDelayMs && !isPeerThrottled
+    case 'applyDelayMs':
+      // When equal stores run out of CPU, the quorum leaves one of them behind as well.
+      return false
+    case 'compactionMs':
+      return stats.isThrottled === true
+  }
+}
+
 /** The value of the worst host beyond those that may be slow; `undefined` if there is only one host. */
-function referenceMs(stores: readonly ReportingStore[], metric: DiskMetric): number | undefined {
+function referenceMs(stores: readonly ReportingStore[], measure: (stats: StoreStats) => number): number | undefined {
   const worstByHost = new Map<string | StoreId, number>()
   for (const { labels, stats } of stores) {
     const host = labelValue(labels, 'host') || stats.storeId
-    worstByHost.set(host, Math.max(worstByHost.get(host) ?? 0, stats[metric] ?? 0))
+    worstByHost.set(host, Math.max(worstByHost.get(host) ?? 0, measure(stats)))
   }
   const minorityCount = Math.max(1, Math.floor((worstByHost.size - 1) / 2))
   return [...worstByHost.values()].sort((left, right) => right - left)[Math.min(maxSlowHosts, minorityCount)]

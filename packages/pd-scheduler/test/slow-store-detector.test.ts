@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { SlowStoreDetector } from '../src/slow-store-detector.ts'
 
 /** A number is a log latency. */
-type Report = number | (Partial<StoreStats> & { readonly host?: string })
+type Report = number | (Partial<StoreStats> & { readonly host?: string; readonly isEvicted?: boolean })
 
 /** Returns a function that reports all stores, and gives their scores `waitMs` later. */
 function detect() {
@@ -11,8 +11,12 @@ function detect() {
   let now = 0
   return (reports: readonly Report[], waitMs = 2000) => {
     const stores = reports.map((report, storeId) => {
-      const { host = '', ...stats } = typeof report === 'number' ? { logLatencyMs: report } : report
-      return { labels: [{ key: 'host', value: host }], stats: { storeId, logLatencyMs: 1, ...stats } as StoreStats }
+      const { host = '', isEvicted = false, ...stats } = typeof report === 'number' ? { logLatencyMs: report } : report
+      return {
+        isEvicted,
+        labels: [{ key: 'host', value: host }],
+        stats: { storeId, logLatencyMs: 1, ...stats } as StoreStats,
+      }
     })
     detector.observe(stores, now)
     now += waitMs
@@ -20,11 +24,19 @@ function detect() {
   }
 }
 
+const backlog = { engineLatencyMs: 400, applyDelayMs: 900 }
 const onHost = { host: 'a', logLatencyMs: 200 }
 
 it.each<[string, Report[], number[]]>([
   ['one slow log', [200, 1, 2], [0]],
-  ['one apply backlog', [1, { applyDelayMs: 900 }, 1], [1]],
+  ['one apply backlog', [1, backlog, 1], [1]],
+  ['a backlog for lack of CPU', [1, { applyDelayMs: 5000, engineLatencyMs: 30 }, 1], []],
+  [
+    'a latency within the noise of busy event loops',
+    [{ logLatencyMs: 97, loopWaitMs: 27 }, { loopWaitMs: 50 }, { loopWaitMs: 7 }],
+    [],
+  ],
+  ['an evicted store that is idle because it is behind', [{ applyDelayMs: 5000, isEvicted: true }, 1, 1], [0]],
   ['one of the two stores that are up', [200, 1], [0]],
   ['two of five', [200, 90, 1, 1, 1], [0, 1]],
   ['the stores of one host', [onHost, onHost, onHost, 1, 1], [0, 1, 2]],
@@ -32,7 +44,7 @@ it.each<[string, Report[], number[]]>([
   ['equally slow disks', [600, 200, 300], []],
   ['a majority', [200, 200, 1], []],
   ['the three stores of a busy region', [200, 200, 200, 1, 1, 1, 1, 1, 1], []],
-  ['a backlog while its leader throttles', [{ applyDelayMs: 900 }, { isThrottled: true }, 1], []],
+  ['a backlog while its leader throttles', [backlog, { isThrottled: true }, 1], []],
   [
     'a throttled leader whose peers compact with ease',
     [{ isThrottled: true, compactionMs: 20_000 }, { compactionMs: 2000 }, 1],

@@ -54,6 +54,8 @@ export const isStoreStats = is.having<StoreStats>({
   logLatencyMs: optionalNumber,
   applyDelayMs: optionalNumber,
   compactionMs: optionalNumber,
+  engineLatencyMs: optionalNumber,
+  loopWaitMs: optionalNumber,
   commitLatencyMs: optionalNumber,
   loopDelayMs: optionalNumber,
   sendingSnapshotCount: optionalNumber,

@@ -558,7 +558,9 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.health.onStoreHeartbeat(this.#cluster.liveStore(report.storeId), report, unixMs, servingMs)
     this.#cluster.stores.recordHeartbeat(report, unixMs, servingMs)
     const reporting = this.storeRecords({ includeTombstones: false }).flatMap(({ meta: { id, labels }, stats }) =>
-      stats !== undefined && this.isStoreReachable(id) ? { labels, stats } : [],
+      stats !== undefined && this.isStoreReachable(id)
+        ? { labels, stats, isEvicted: this.coordinator.schedulers.isEvictedAsSlow(id) }
+        : [],
     )
     this.slowStores.observe(reporting, servingMs)
 

@@ -475,12 +475,18 @@ describe('a PD member', () => {
 
 it('names a slow disk and its regions, and never points to unsafe recovery while their quorum is alive', async () => {
   const it = await cluster()
-  for (const id of [1, 2, 3]) it.stats[id] = { logLatencyMs: 1, applyDelayMs: id === 3 ? 9000 : 5, isBusy: id === 3 }
+  for (const id of [1, 2, 3])
+    it.stats[id] = {
+      logLatencyMs: 1,
+      engineLatencyMs: id === 3 ? 500 : 5,
+      applyDelayMs: id === 3 ? 9000 : 5,
+      isBusy: id === 3,
+    }
   it.region = { pendingPeers: [it.peers[2]!] }
   await it.pass(60)
   expect(it.types()).toEqual(['disk-slow', 'under-replicated'])
   expect(it.problem('disk-slow').message).toMatch(
-    /store 3 .* 9s late, against at most 5 ms.* only 2 current replicas: 2\.$/,
+    /store 3 .* take 500 ms, against about 5 ms.* only 2 current replicas: 2\.$/,
   )
 
   it.silent = [2]

@@ -12,6 +12,8 @@ const latencyKeys = [
   ['logLatencyMs', 'stratakv-log-latency-us'],
   ['applyDelayMs', 'stratakv-apply-delay-us'],
   ['compactionMs', 'stratakv-compaction-us'],
+  ['engineLatencyMs', 'stratakv-engine-latency-us'],
+  ['loopWaitMs', 'stratakv-loop-wait-us'],
   ['heartbeatIntervalMs', 'stratakv-heartbeat-interval-us'],
   ['resolvedTsStalledMs', 'stratakv-resolved-ts-stalled-us'],
   ['gcBlockedMs', 'stratakv-gc-blocked-us'],

@@ -7,7 +7,14 @@ function start({ loopDelay, timerDelayMs = 0 }: { loopDelay?: LoopDelayMonitor; 
   const clock = simulatedClock()
   const state = { sample: {} as Partial<DiskSample>, hasCaughtUp: true, probeCount: 0 }
   const store = {
-    takeDiskSample: () => ({ logLatencyMs: 1, logDelayMs: 0, applyDelayMs: 0, isCompacting: false, ...state.sample }),
+    takeDiskSample: () => ({
+      logLatencyMs: 1,
+      logDelayMs: 0,
+      engineLatencyMs: 0,
+      applyDelayMs: 0,
+      isCompacting: false,
+      ...state.sample,
+    }),
     probeLog: () => state.probeCount++,
     hasCaughtUp: () => state.hasCaughtUp,
     takeCommitLatencyMs: () => 7,
@@ -25,7 +32,7 @@ function start({ loopDelay, timerDelayMs = 0 }: { loopDelay?: LoopDelayMonitor; 
   return { clock, state, health, reports, run }
 }
 
-it.each(['logLatencyMs', 'applyDelayMs'])(
+it.each(['logLatencyMs', 'engineLatencyMs', 'applyDelayMs'])(
   'reports a lasting %s, and its end, without waiting for a heartbeat',
   async (name) => {
     const { reports, run } = start()

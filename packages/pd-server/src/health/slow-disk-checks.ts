@@ -1,4 +1,4 @@
-import type { RegionId, StoreId } from '@stratakv/core'
+import type { RegionId } from '@stratakv/core'
 import { formsQuorum } from '@stratakv/core/internal'
 import type { RegionState } from '@stratakv/pd-scheduler'
 import type { Slowness } from '@stratakv/pd-scheduler/internal'
@@ -48,16 +48,17 @@ function describeCause({ pd, nowMs }: ClusterSurvey, { meta, stats }: StoreRecor
 function compare({ metric, ms, peerMs }: Slowness): string {
   const own = {
     logLatencyMs: `writes to its Raft log take ${formatMs(ms)}`,
+    engineLatencyMs: `writes to its KV engine take ${formatMs(ms)}`,
     applyDelayMs: `entries reach its KV engine ${formatMs(ms)} late`,
     compactionMs: `its KV engine has been flushing or compacting for ${formatMs(ms)} of the last 20s`,
   }[metric]
-  return `${own}, against at most ${formatMs(peerMs)} on its peers`
+  return `${own}, against about ${formatMs(peerMs)} on its peers`
 }
 
 function describeLeaders({ pd, nowMs }: ClusterSurvey, { meta: { id } }: StoreRecord): string {
   const scheduler = pd.coordinator.schedulers.list().find(({ name }) => name === schedulerName)
   const { leaderCount } = pd.regions.storeLoad(id)
-  const isEvicted = (scheduler?.settings['evict-stores'] as readonly StoreId[] | undefined)?.includes(id)
+  const isEvicted = pd.coordinator.schedulers.isEvictedAsSlow(id)
   if (isEvicted && leaderCount === 0) return 'PD has moved its leaders away, and returns them when it has recovered.'
 
   const leads = `It leads ${pluralize(leaderCount, 'region')}`

@@ -100,6 +100,10 @@ export class SchedulerSet {
     return this.#avoidedStores.has(id)
   }
 
+  isEvictedAsSlow(id: StoreId): boolean {
+    return this.#controllers.get('evict-slow-store-scheduler')?.scheduler.pausedStores?.includes(id) ?? false
+  }
+
   /** Below 1 while a store that has recovered gets its leaders back. */
   leaderWeightFactor(id: StoreId): number {
     const now = this.#deps.clock.now()

@@ -149,6 +149,7 @@ export class ApplyLoop {
   #staged: StagedTask[] = []
   /** The tasks of the batch that is being written to the engine. */
   #inFlight: readonly StagedTask[] = []
+  #inFlightSince: Instant = 0
   readonly #deletions = new Map<ApplyDelegate, BackgroundDeletion>()
   /** Staged entries whose mutations have already run in the background. */
   readonly #completedDeletions = new WeakSet<AppliedEntry>()
@@ -220,6 +221,11 @@ export class ApplyLoop {
     for (const tasks of target === undefined ? this.#queues.values() : [this.#queues.get(target)])
       oldestAt = Math.min(oldestAt, tasks?.[0]?.addedAt ?? now)
     return now - oldestAt
+  }
+
+  /** How long the engine has been writing the current batch; 0 if there is none. */
+  get batchAgeMs(): number {
+    return this.#inFlight.length === 0 ? 0 : this.#clock.now() - this.#inFlightSince
   }
 
   /** True if entries have been staged since the last `flush`. */
@@ -434,6 +440,7 @@ export class ApplyLoop {
   async #runBatch(): Promise<void> {
     const batch = this.#takeBatch()
     this.#inFlight = batch
+    this.#inFlightSince = this.#clock.now()
     const applied = batch.filter(({ deletion }) => deletion === undefined)
     const lastTaskByTarget = new Map(applied.map((task) => [task.target, task]))
     const mutations: (EngineMutation | BackgroundDeletion)[] = []

@@ -57,9 +57,9 @@ export class LogWriter {
   readonly #inFlight: Batch[] = []
   #waiters: (() => void)[] = []
   #hasFailed = false
-  /** The sum of the durations of the writes since `takeLatencyMs`, and that of their squares. */
+  /** The sum of the durations of the writes since `takeLatencyMs`, and that of their latencies, weighted by those. */
   #totalMs = 0
-  #totalSquares = 0
+  #totalWeighted = 0
   #hasWritten = false
 
   constructor(engine: RaftLogEngine, { poolSize, clock, metrics }: LogWriterOptions, events: LogWriterEvents) {
@@ -80,14 +80,19 @@ export class LogWriter {
     return this.#inFlight.length === 0 ? 0 : this.#clock.now() - this.#inFlight[0]!.startedAt
   }
 
+  /** The latency that the oldest write in flight has reached; 0 if there is none. */
+  get pendingLatencyMs(): number {
+    return this.#inFlight.length === 0 ? 0 : latencyOf(this.#inFlight[0]!, this.delayMs)
+  }
+
   /**
    * The latency of the writes since the last call; `undefined` if none has finished. Each write is
    * weighted by its duration, as it is for the entries that arrive meanwhile.
    */
   takeLatencyMs(): number | undefined {
-    const latencyMs = this.#totalMs === 0 ? 0 : this.#totalSquares / this.#totalMs
+    const latencyMs = this.#totalMs === 0 ? 0 : this.#totalWeighted / this.#totalMs
     const hasWritten = this.#hasWritten
-    this.#totalMs = this.#totalSquares = 0
+    this.#totalMs = this.#totalWeighted = 0
     this.#hasWritten = false
     return hasWritten ? latencyMs : undefined
   }
@@ -160,7 +165,7 @@ export class LogWriter {
       const durationMs = this.#clock.now() - startedAt
       this.#metrics?.recordAppend(durationMs)
       this.#totalMs += durationMs
-      this.#totalSquares += durationMs ** 2
+      this.#totalWeighted += durationMs * latencyOf(batch, durationMs)
       this.#hasWritten = true
       batch.isWritten = true
       this.#notifyDurable()
@@ -183,6 +188,11 @@ export class LogWriter {
     for (const resolve of this.#waiters.splice(0)) resolve()
     this.#events.onWritten()
   }
+}
+
+/** A large write counts per MiB, because a store that catches up makes larger ones than its peers. */
+function latencyOf({ bytes }: Batch, durationMs: number): number {
+  return durationMs / Math.max(1, bytes / 2 ** 20)
 }
 
 function emptyBatch(): Batch {

@@ -160,7 +160,8 @@ export class RaftStore {
         ...deps,
         replicas,
         diskSpace,
-        delayMs: () => Math.max(writer.delayMs, this.#applyLoop.delayMs()),
+        writer,
+        applyLoop: () => this.#applyLoop,
         hasSnapshot: () => this.snapshotCounts.receiving + this.snapshotCounts.applying > 0,
         onFailed,
       },
@@ -433,7 +434,8 @@ export class RaftStore {
   takeDiskSample(): DiskSample {
     return {
       logLatencyMs: this.#writer.takeLatencyMs(),
-      logDelayMs: this.#writer.delayMs,
+      logDelayMs: this.#writer.pendingLatencyMs,
+      engineLatencyMs: this.#flow.engineLatencyMs,
       applyDelayMs: Math.max(this.#applyLoop.delayMs(), this.#flow.lagMs),
       isCompacting: this.#flow.isCompacting,
     }

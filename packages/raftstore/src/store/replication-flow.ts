@@ -19,7 +19,8 @@ import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import { probeKey } from '../keys.ts'
 import type { StoreFlow } from '../replica/replica-options.ts'
 import type { SnapshotWriter } from '../snapshot/apply-snapshot.ts'
-import type { ApplyPacer } from './apply-loop.ts'
+import { writeWaitPerTimerWait } from '../worker/store-health.ts'
+import type { ApplyLoop, ApplyPacer } from './apply-loop.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
 export interface ReplicationFlowDeps {
@@ -28,8 +29,8 @@ export interface ReplicationFlowDeps {
   readonly engine: KvEngine
   readonly replicas: ReplicaTable
   readonly diskSpace: Pick<DiskSpaceGuard, 'isLow'>
-  /** How long the oldest unfinished write of entries, to the log or the engine, has been waiting. */
-  readonly delayMs: () => number
+  readonly writer: { readonly delayMs: number }
+  readonly applyLoop: () => Pick<ApplyLoop, 'delayMs' | 'batchAgeMs'>
   /** True while the store receives or applies a snapshot. */
   readonly hasSnapshot: () => boolean
   readonly onFailed: (error: Error) => void
@@ -42,6 +43,7 @@ export interface ReplicationFlowOptions {
 }
 
 const observationIntervalMs = 250
+const averagedObservations = 8
 const minWindowBytes = KiB(256)
 
 /**
@@ -62,6 +64,8 @@ export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
   #appliedBytes = 0
   #wasLimitReached = false
   #isCompacting = false
+  /** A moving average of `engineLatencyMs`, less the wait for the event loop. Negative if the CPU is the bottleneck. */
+  #engineWaitMs = 0
   #snapshotBatch: { readonly bytes: number; readonly startedAt: Instant } | undefined
   #probe: Promise<void> | undefined
   #timer: Timer | undefined
@@ -91,6 +95,16 @@ export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
   /** True if the engine had memtables to flush or files to compact at the last observation. */
   get isCompacting(): boolean {
     return this.#isCompacting
+  }
+
+  /** How long the write in flight has been waiting for the engine. Pacing counts, because it stands in for a write stall. */
+  get engineLatencyMs(): number {
+    const applyLoop = this.#deps.applyLoop()
+    return Math.max(this.#snapshotDelayMs, this.waitMs > 0 ? applyLoop.delayMs() : applyLoop.batchAgeMs)
+  }
+
+  get #snapshotDelayMs(): number {
+    return this.#snapshotBatch === undefined ? 0 : this.#deps.clock.now() - this.#snapshotBatch.startedAt
   }
 
   /** The next observation may raise the rate, so no wait goes beyond it. */
@@ -132,9 +146,10 @@ export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
   }
 
   start(): void {
+    const dueAt = this.#deps.clock.now() + observationIntervalMs
     this.#timer = this.#deps.clock.after(observationIntervalMs, () => {
       this.start()
-      this.#observe()
+      this.#observe(dueAt)
     })
   }
 
@@ -145,13 +160,18 @@ export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
     await this.#probe
   }
 
-  #observe(): void {
-    const { clock, delayMs, diskSpace, hasSnapshot } = this.#deps
+  #observe(dueAt: Instant): void {
+    const { clock, writer, applyLoop, diskSpace, hasSnapshot } = this.#deps
     const now = clock.now()
+    const engineWaitMs = this.engineLatencyMs - writeWaitPerTimerWait * Math.max(0, now - dueAt)
+    this.#engineWaitMs += (engineWaitMs - this.#engineWaitMs) / averagedObservations
+    // A store that is only short of CPU would fall further behind with windows, which cost round trips.
+    const applyDelayMs = this.#limits !== undefined || this.#engineWaitMs > 0 ? applyLoop().delayMs() : 0
+
     const limits = this.#policy.observe({
       now,
       appliedBytes: this.#appliedBytes,
-      delayMs: Math.max(delayMs(), now - (this.#snapshotBatch?.startedAt ?? now)),
+      delayMs: Math.max(writer.delayMs, applyDelayMs, this.#snapshotDelayMs),
       backlog: () => this.#measureBacklog(),
     })
     this.#limits = this.isEnabled ? limits : undefined

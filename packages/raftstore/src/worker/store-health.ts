@@ -4,8 +4,10 @@ import type { Clock, Instant, LoopDelayMonitor, StoreStats, Timer } from '@strat
 export interface DiskSample {
   /** The latency of the writes to the Raft log; `undefined` if none has finished. */
   readonly logLatencyMs: number | undefined
-  /** The age of the oldest write to the Raft log that is in flight; 0 if there is none. */
+  /** The latency so far of the oldest write to the Raft log that is in flight; 0 if there is none. */
   readonly logDelayMs: number
+  /** The age of the write to the engine that is in flight; 0 if there is none. */
+  readonly engineLatencyMs: number
   /** How long the oldest entry has been waiting to be applied, here or, because of flow control, at its leader. */
   readonly applyDelayMs: number
   /** True if the engine has memtables to flush or files to compact. */
@@ -37,7 +39,9 @@ export interface StoreHealthOptions {
   readonly electionTimeoutMs: number
 }
 
-type DiskStats = Required<Pick<StoreStats, 'logLatencyMs' | 'applyDelayMs' | 'compactionMs'>>
+type DiskStats = Required<
+  Pick<StoreStats, 'logLatencyMs' | 'engineLatencyMs' | 'applyDelayMs' | 'compactionMs' | 'loopWaitMs'>
+>
 type HealthStats = DiskStats & Pick<StoreStats, 'isBusy' | 'slowScore' | 'commitLatencyMs' | 'loopDelayMs'>
 
 const sampleIntervalMs = 250
@@ -47,9 +51,15 @@ const sampleCount = 4 * samplesPerSecond
 /** See `StoreStats.compactionMs`. */
 const compactionSampleCount = 20 * samplesPerSecond
 /** Changes below these values are not urgent. PD acts only well above them. */
-const negligible: DiskStats = { logLatencyMs: 5, applyDelayMs: 50, compactionMs: 1000 }
+const negligible: DiskStats = {
+  logLatencyMs: 5,
+  engineLatencyMs: 25,
+  applyDelayMs: 50,
+  compactionMs: 1000,
+  loopWaitMs: 20,
+}
 /** A write waits for up to two rounds of a busy event loop, and a timer for half a round on average. */
-const writeWaitPerTimerWait = 4
+export const writeWaitPerTimerWait = 4
 /** For this long after a restart, a backlog is what the store has missed, and says nothing about its disk. */
 const maxCatchUpMs = 60_000
 /** An idle store keeps measuring its log while it is this slow. Otherwise one slow write would count for ever. */
@@ -66,7 +76,12 @@ export class StoreHealth {
   readonly #options: StoreHealthOptions
   readonly #startedAt: Instant
   /** Oldest first. */
-  readonly #samples = Array.from({ length: sampleCount }, () => ({ logLatencyMs: 0, applyDelayMs: 0, timerWaitMs: 0 }))
+  readonly #samples = Array.from({ length: sampleCount }, () => ({
+    logLatencyMs: 0,
+    engineLatencyMs: 0,
+    applyDelayMs: 0,
+    timerWaitMs: 0,
+  }))
   readonly #compactionSamples = new Array<boolean>(compactionSampleCount).fill(false)
   #lastLatencyMs = 0
   #idleSamples = 0
@@ -120,7 +135,12 @@ export class StoreHealth {
     const logLatencyMs = Math.max(this.#lastLatencyMs, sample.logDelayMs)
     const isCatchingUp = sample.applyDelayMs > 0 && clock.now() - this.#startedAt < maxCatchUpMs && !store.hasCaughtUp()
     this.#samples.shift()
-    this.#samples.push({ logLatencyMs, applyDelayMs: isCatchingUp ? 0 : sample.applyDelayMs, timerWaitMs })
+    this.#samples.push({
+      logLatencyMs,
+      engineLatencyMs: sample.engineLatencyMs,
+      applyDelayMs: isCatchingUp ? 0 : sample.applyDelayMs,
+      timerWaitMs,
+    })
     this.#compactionSamples.shift()
     this.#compactionSamples.push(sample.isCompacting)
     this.#longestMs = Math.max(this.#longestMs, logLatencyMs)
@@ -133,18 +153,20 @@ export class StoreHealth {
       const ratio = Math.max(stats[name], negligible[name]) / Math.max(this.#reported[name], negligible[name])
       return ratio >= 2 || ratio <= 1 / 2
     }
-    if (hasChanged('logLatencyMs') || hasChanged('applyDelayMs') || hasChanged('compactionMs')) onChanged()
+    if ((Object.keys(stats) as (keyof DiskStats)[]).some(hasChanged)) onChanged()
   }
 
   /** The store with the most leaders has the busiest event loop, which must not be blamed on its disk. */
   #diskStats(): DiskStats {
     const loopWaitMs =
       (writeWaitPerTimerWait * this.#samples.reduce((sum, { timerWaitMs }) => sum + timerWaitMs, 0)) / sampleCount
-    const measure = (name: 'logLatencyMs' | 'applyDelayMs') =>
+    const measure = (name: 'logLatencyMs' | 'engineLatencyMs' | 'applyDelayMs') =>
       Math.max(0, sustained(this.#samples.map((sample) => sample[name])) - loopWaitMs)
     return {
       logLatencyMs: measure('logLatencyMs'),
+      engineLatencyMs: measure('engineLatencyMs'),
       applyDelayMs: measure('applyDelayMs'),
+      loopWaitMs,
       compactionMs: sampleIntervalMs * this.#compactionSamples.filter(Boolean).length,
     }
   }

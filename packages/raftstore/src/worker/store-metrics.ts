@@ -29,7 +29,7 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
   const slowScore = gauge('tikv_raftstore_slow_score', 'Slow score of the store, from 1 (healthy) to 100')
   const diskDelay = gauge(
     'stratakv_raftstore_disk_delay_seconds',
-    'Sustained delay of Raft log writes and of applying entries, which PD compares between stores',
+    'Sustained delay of writes to the Raft log and the engine, and of applying entries, which PD compares between stores',
     'type',
   )
   const loopDelay = gauge('stratakv_event_loop_delay_seconds', 'p99 event loop delay since the last heartbeat')
@@ -78,6 +78,8 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
       tasks.set(applyingSnapshotCount, 'region-worker')
       if (stats.slowScore !== undefined) slowScore.set(stats.slowScore)
       diskDelay.set((stats.logLatencyMs ?? 0) / 1000, 'log')
+      diskDelay.set((stats.engineLatencyMs ?? 0) / 1000, 'engine')
+      diskDelay.set((stats.loopWaitMs ?? 0) / 1000, 'event_loop')
       diskDelay.set((stats.applyDelayMs ?? 0) / 1000, 'apply')
       if (stats.loopDelayMs !== undefined) loopDelay.set(stats.loopDelayMs / 1000)
     },

@@ -8,7 +8,7 @@ export const flowKeys = {
   'storage.flow-control.enable': online(
     flag(
       true,
-      'Throttles writes when compaction falls behind. Without throttling, the engine stalls all writes, sometimes for minutes.',
+      'Throttles writes when compaction falls behind, and limits replication to a store whose disk cannot keep up. Without throttling, the engine stalls all writes, sometimes for minutes.',
     ),
   ),
   'storage.flow-control.policy': online(
