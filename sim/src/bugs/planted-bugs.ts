@@ -448,6 +448,22 @@ export const plantedBugs: readonly PlantedBug[] = [
     seedOptions: { lasting: true, fault: 'disk nearly full', minutes: 8, roundCount: 1 },
   },
   {
+    name: 'slow-disk-ignores-peers',
+    summary: 'a disk counts as slow although its peers are just as slow',
+    file: 'pd-scheduler/src/slow-store-detector.ts',
+    find: 'const slowRatio = 5',
+    replacement: 'const slowRatio = 1',
+    seedOptions: { lasting: true, fault: 'equally slow disks', minutes: 5, roundCount: 1 },
+  },
+  {
+    name: 'slow-disk-keeps-leaders',
+    summary: 'a disk counts as slow only when it has all but stopped',
+    file: 'pd-scheduler/src/slow-store-detector.ts',
+    find: 'logLatencyMs: 20,',
+    replacement: 'logLatencyMs: 20_000,',
+    seedOptions: { lasting: true, fault: 'slow disk', minutes: 5, roundCount: 1 },
+  },
+  {
     name: 'drain-ignores-pd-quorum',
     summary: 'drain calls a node safe to stop although PD needs its member',
     file: 'stratakv/src/drain/store-drainer.ts',

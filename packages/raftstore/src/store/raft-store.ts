@@ -390,14 +390,6 @@ export class RaftStore {
   }
 
   /**
-   * Resolves when everything submitted to the Raft log before this call is durable. If the log writer has failed,
-   * resolves immediately.
-   */
-  waitForLogSync(): Promise<void> {
-    return this.#writer.drained()
-  }
-
-  /**
    * The 99th percentile of the time from proposal to commit since the last call, in ms; `undefined` if there were no
    * writes.
    */
@@ -572,7 +564,7 @@ export class RaftStore {
 
   /** Frees the extra copies of recent writes, in the Raft log and the WAL, and compacts ranges with deletes until `shouldStop`. */
   async reclaimRecentWrites(shouldStop?: () => boolean): Promise<void> {
-    await this.waitForLogSync()
+    await this.#writer.drained()
     await this.awaitApplied()
     await this.reclaimLogSpace()
     await this.#spaceReclaimer.reclaimAll(shouldStop)
