@@ -577,6 +577,14 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return stats === undefined ? slowScores.healthy : this.slowStores.scoreOf(stats, this.servingTime.elapsedMs())
   }
 
+  /** True if a slow store has lost all its leaders. @internal */
+  hasEvictedSlowStore(): boolean {
+    return this.storeRecords({ includeTombstones: false }).some(
+      ({ meta: { id } }) =>
+        this.coordinator.schedulers.isEvictedAsSlow(id) && this.regions.storeLoad(id).leaderCount === 0,
+    )
+  }
+
   #drainedTombstones(): StoreId[] {
     return this.storeRecords({ includeTombstones: true })
       .map(({ meta }) => meta)

@@ -2,8 +2,9 @@ import type { Instant, LogIndex } from '@stratakv/core'
 import { isClearlySlower } from '@stratakv/pd-scheduler/internal'
 
 const minSlowWrites = 3
+const minSlowMs = 3000
 /** By then, this leader has evicted the leaders of a store on the same disk. Its successor would have to start over. */
-const minSlowMs = 8000
+const maxEvictionMs = 8000
 
 /**
  * Tells a leader that its disk is clearly slower than its followers'. They write each entry at the same time as it does,
@@ -15,9 +16,11 @@ export class LeaderDiskMonitor {
   /** The consecutive slow writes up to the last one. */
   #streak: { readonly since: Instant; readonly until: Instant; readonly count: number } | undefined
 
-  get isSlow(): boolean {
-    const streak = this.#streak
-    return streak !== undefined && streak.count >= minSlowWrites && streak.until - streak.since >= minSlowMs
+  /** @param hasEvictedSlowStore called only if the disk is slow */
+  shouldResign(hasEvictedSlowStore: () => boolean): boolean {
+    if (this.#streak === undefined || this.#streak.count < minSlowWrites) return false
+    const slowMs = this.#streak.until - this.#streak.since
+    return slowMs >= maxEvictionMs || (slowMs >= minSlowMs && hasEvictedSlowStore())
   }
 
   /** Must be called when the member's role changes, and when it starts a leader transfer. */

@@ -82,7 +82,7 @@ interface PendingReady {
  */
 export class MemberNode {
   readonly followers: FollowerMonitor
-  readonly #disk = new LeaderDiskMonitor()
+  readonly disk = new LeaderDiskMonitor()
   readonly #deps: MemberNodeDeps
   readonly #options: MemberNodeOptions
   readonly #node: AsyncReadyNode
@@ -175,11 +175,6 @@ export class MemberNode {
   /** Age of the oldest disk write in flight; 0 if there is none. */
   get oldestWriteAgeMs(): number {
     return this.#writes.oldestAgeMs
-  }
-
-  /** True if this member is the leader, and its disk is clearly slower than its followers'. */
-  get isDiskSlow(): boolean {
-    return this.#disk.isSlow
   }
 
   tick(): void {
@@ -281,7 +276,7 @@ export class MemberNode {
   /** Transfers leadership to a voter once its log has caught up. */
   transferLeader(to: MemberId): void {
     if (this.#isStopped) return
-    this.#disk.reset()
+    this.disk.reset()
     this.#node.transferLeader(to)
     this.#schedulePoll()
   }
@@ -365,11 +360,11 @@ export class MemberNode {
     const { clock, log, onLogSynced } = this.#deps
     const startedAt = clock.now()
     const timedIndex = this.#node.role === 'leader' ? ready.entries.at(-1)?.index : undefined
-    if (timedIndex !== undefined) this.#disk.onWriteStarted(timedIndex, startedAt)
-    if (ready.hardState !== undefined) this.#disk.onCommitted(ready.hardState.commit, startedAt)
+    if (timedIndex !== undefined) this.disk.onWriteStarted(timedIndex, startedAt)
+    if (ready.hardState !== undefined) this.disk.onCommitted(ready.hardState.commit, startedAt)
     const written = log.write(ready)
     const onWritten = () => {
-      if (timedIndex !== undefined) this.#disk.onWritten(timedIndex, clock.now())
+      if (timedIndex !== undefined) this.disk.onWritten(timedIndex, clock.now())
       onLogSynced?.(clock.now() - startedAt)
       this.#onPersisted(pending)
     }
@@ -379,7 +374,7 @@ export class MemberNode {
   }
 
   #onRoleChanged(): void {
-    this.#disk.reset()
+    this.disk.reset()
     if (this.#node.role !== 'leader') {
       this.#lease.expire()
       this.#proposals.failAll(new PdNotLeaderError(undefined))

@@ -501,9 +501,10 @@ export class PlacementDriverMember {
       this.#scheduleTick()
       this.#node.tick()
       const isStalled = this.#node.oldestWriteAgeMs > maxStalledTimeouts * this.#electionTimeoutMs
+      const isSlow = this.#node.disk.shouldResign(() => this.current?.hasEvictedSlowStore() === true)
       // A leader that has removed itself transfers leadership on a tick rather than immediately: the other members
       // cannot take over until they have applied the removal.
-      if (this.#isRemoved || isStalled || this.#node.isDiskSlow) this.#leaderTransfer.tryStart()
+      if (this.#isRemoved || isStalled || isSlow) this.#leaderTransfer.tryStart()
       // Failures are retried on the next tick.
       this.#membershipChanges.promote().catch(rethrowUnexpected)
       if (++this.#tickCount % Math.ceil(purgeIntervalMs / this.#timing.tickMs) === 0)
