@@ -1,4 +1,4 @@
-import { concatBytes } from '@stratakv/core'
+import { concatBytes, systemClock, yieldToEventLoop } from '@stratakv/core'
 import { Profile } from 'pprof-format'
 import { chunked, createProfileChunk } from './profile-builder.ts'
 
@@ -22,8 +22,12 @@ export async function encodeChunks(chunks: Iterable<Profile>): Promise<Uint8Arra
 }
 
 /** Encodes each chunk separately. Protobuf messages can be concatenated: the decoder appends their repeated fields. */
-function* encodeEach(chunks: Iterable<Profile>): Generator<Uint8Array> {
-  for (const chunk of chunks) yield chunk.encode()
+async function* encodeEach(chunks: Iterable<Profile>): AsyncGenerator<Uint8Array> {
+  for (const chunk of chunks) {
+    yield chunk.encode()
+    // A write to Node's CompressionStream resolves without a turn of the event loop, until its buffer is full.
+    await yieldToEventLoop(systemClock())
+  }
 }
 
 function* splitIntoChunks({ sample, location, function: functions, ...rest }: Profile): Generator<Profile> {
@@ -39,11 +43,11 @@ function* splitIntoChunks({ sample, location, function: functions, ...rest }: Pr
  */
 async function pipeThrough(
   { readable, writable }: CompressionStream | DecompressionStream,
-  inputChunks: Iterable<Uint8Array>,
+  inputChunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
 ): Promise<Uint8Array> {
   const writer = writable.getWriter()
   const write = async () => {
-    for (const chunk of inputChunks) await writer.write(chunk as Uint8Array<ArrayBuffer>)
+    for await (const chunk of inputChunks) await writer.write(chunk as Uint8Array<ArrayBuffer>)
     await writer.close()
   }
   const reader = readable.getReader()
