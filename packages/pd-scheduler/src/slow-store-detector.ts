@@ -57,8 +57,11 @@ interface Suspect {
  * times slower than the others.
  */
 export class SlowStoreDetector {
+  /** A store stays here while it is down, because a restart does not repair a disk. */
   readonly #suspects = new Map<StoreId, Suspect>()
-  /** The stores that may be slow, but have no peer to be compared with. A new PD leader begins like that. */
+  /** When each store that is up began to report to this PD leader. */
+  #reportingSince: ReadonlyMap<StoreId, Instant> = new Map()
+  /** The stores that may be slow: they have no peer to be compared with, or are evicted and have only begun to report. */
   #undecided: readonly StoreId[] = []
 
   /** Must be called after each store heartbeat. */
@@ -70,8 +73,9 @@ export class SlowStoreDetector {
       maxPeerMs: referenceMs(measured, (stats) => (stats[metric] ?? 0) + (stats.loopWaitMs ?? 0)),
     }))
     const throttled = measured.filter(({ stats }) => stats.isThrottled)
-    const ids = new Set(measured.map(({ stats }) => stats.storeId))
-    for (const id of this.#suspects.keys()) if (!ids.has(id)) this.#suspects.delete(id)
+    this.#reportingSince = new Map(
+      measured.map(({ stats: { storeId } }) => [storeId, this.#reportingSince.get(storeId) ?? now]),
+    )
 
     const undecided: StoreId[] = []
     for (const { stats, isEvicted } of measured) {
@@ -79,14 +83,17 @@ export class SlowStoreDetector {
       const factor = isSlow ? recoveryFactor : 1
       const isPeerThrottled = throttled.some((peer) => peer.stats !== stats)
       // A busy event loop hides how fast a peer's disk is. So it takes more to make a store slow than to keep it so.
-      const slowness = metrics
+      const measures = metrics
         .filter(({ metric }) => isSlow || showsSlowDisk(metric, stats, isPeerThrottled))
         .map(({ metric, minPeerMs = 0, maxPeerMs = 0 }) => ({
           metric,
           ms: stats[metric] ?? 0,
           peerMs: isSlow ? Math.max(minPeerMs, maxPeerMs / slowRatio) : maxPeerMs,
         }))
-        .find((each) => isClearlySlower({ ...each, ms: factor * each.ms }))
+      const slowness =
+        measures.find(isClearlySlower) ?? measures.find((each) => isClearlySlower({ ...each, ms: factor * each.ms }))
+
+      if (isEvicted && now - this.#reportingSince.get(stats.storeId)! < recoveryMs) undecided.push(stats.storeId)
       const hasPeers = metrics[0]!.minPeerMs !== undefined
       if (slowness !== undefined && !hasPeers) undecided.push(stats.storeId)
       else this.#record(stats.storeId, slowness, now)

@@ -501,3 +501,11 @@ it('names a slow disk and its regions, and never points to unsafe recovery while
   }
   expect(it.problem('quorum-lost').runbook).toBe('docs/guides/health.md#a-node-is-down')
 })
+
+it('names the measure by which a disk is clearly slow', async () => {
+  const it = await cluster()
+  for (const id of [1, 2]) it.stats[id] = { logLatencyMs: 1 }
+  it.stats[3] = { logLatencyMs: 11, engineLatencyMs: 500, applyDelayMs: 900 }
+  await it.pass(30)
+  expect(it.problem('disk-slow').message).toContain('writes to its KV engine take 500 ms')
+})

@@ -2,6 +2,7 @@
 import type { StoreStats } from '@stratakv/core'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { findClusterProblems } from '../src/cluster-problems.ts'
 import { sampleDriver } from './sample-driver.ts'
 import { SimulatedStores } from './simulated-stores.ts'
 
@@ -178,3 +179,24 @@ it('a granted store that turns slow is given no leaders while it is evicted', as
   expect([stores.leaderCount(1), total()]).toEqual([0, settled])
   await sample.pd.close()
 })
+
+it.each(['the store', 'PD', 'both'])(
+  'a slow disk is reported after a restart of %s, until it is measured again',
+  async (what) => {
+    const { sample, stores, pass } = await cluster()
+    const isReported = () => findClusterProblems(sample.pd).some(({ type }) => type === 'disk-slow')
+    for (const id of [1, 2, 3, 4]) stores.health.set(id, { logLatencyMs: id === 1 ? 200 : 1 })
+    await pass(30)
+    if (what !== 'PD') stores.kill(1)
+    await pass(60)
+
+    if (what !== 'the store') await sample.reopen()
+    stores.health.set(1, { logLatencyMs: 0 })
+    for (const id of stores.stores.keys()) stores.revive(id)
+    await pass(9)
+    expect([isReported(), stores.leaderCount(1)]).toEqual([true, 0])
+    await pass(90)
+    expect([isReported(), stores.leaderCount(1)]).toEqual([false, 10])
+    await sample.pd.close()
+  },
+)

@@ -41,8 +41,15 @@ export class ClusterSurvey {
     this.down = this.stores.filter(isDown)
     this.up = this.stores.filter((store) => !this.down.includes(store))
     this.#upIds = new Set(idsOf(this.up))
+
+    const isStillEvicted = (store: StoreRecord) =>
+      pd.coordinator.schedulers.isEvictedAsSlow(store.meta.id) &&
+      (store.stats === undefined || pd.slowScore(store) > slowScores.healthy)
     this.slow = this.up.filter(
-      (store) => pd.slowScore(store) >= slowScores.slow || pd.health.durationMs(store.meta.id, 'slow') >= lastingMs,
+      (store) =>
+        pd.slowScore(store) >= slowScores.slow ||
+        isStillEvicted(store) ||
+        pd.health.durationMs(store.meta.id, 'slow') >= lastingMs,
     )
     this.lagging = new Map([...pd.health.laggingRegions(this.nowMs - lastingMs)].filter(([id]) => this.isUp(id)))
   }

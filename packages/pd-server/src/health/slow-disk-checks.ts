@@ -1,7 +1,7 @@
 import type { RegionId } from '@stratakv/core'
 import { formsQuorum } from '@stratakv/core/internal'
 import type { RegionState } from '@stratakv/pd-scheduler'
-import type { Slowness } from '@stratakv/pd-scheduler/internal'
+import { type Slowness, slowScores } from '@stratakv/pd-scheduler/internal'
 import type { StoreRecord } from '../stores.ts'
 import { type ClusterSurvey, formatSeconds, pluralize } from './cluster-survey.ts'
 import type { Diagnosis } from './problem.ts'
@@ -27,7 +27,7 @@ export function checkSlowDisks(survey: ClusterSurvey): Diagnosis[] {
       ...(dependent.length === 0
         ? []
         : [
-            `The quorum needs it in ${pluralize(dependent.length, 'region')}, where writes wait for it to catch up, and then run at its speed.`,
+            `The quorum needs it in ${pluralize(dependent.length, 'region')}, where writes run at its speed${behind.length === 0 ? '' : ', and stop while it is behind'}.`,
           ]),
     ]
     const check =
@@ -42,6 +42,7 @@ const formatMs = (ms: number) => (ms < 2000 ? `${Math.max(1, Math.round(ms))} ms
 function describeCause({ pd, nowMs }: ClusterSurvey, { meta, stats }: StoreRecord): string {
   const slowness = pd.slowStores.slowness(meta.id, nowMs)
   if (slowness !== undefined) return compare(slowness)
+  if ((stats?.slowScore ?? 0) < slowScores.slow) return 'PD found that earlier, and is measuring it again'
   return `writes to its Raft log take ${stats?.logLatencyMs === undefined ? 'over 500 ms' : formatMs(stats.logLatencyMs)}`
 }
 
