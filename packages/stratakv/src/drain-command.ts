@@ -69,7 +69,10 @@ function drain(idOrAddress: string, flags: DrainFlags): Promise<void> {
       else print(`${name}: evicting leaders until it restarts, for at most ${flags.for}`)
       if (!flags.wait) return
       try {
-        await drainer.awaitStoppable(target, timeoutMs)
+        for (const { store } of await drainer.awaitStoppable(target, timeoutMs))
+          print(
+            `warning: store ${store.id} (${store.address}) has a slow disk. Without ${name}, writes to the regions that they share may run at its speed`,
+          )
       } catch (error) {
         if (error instanceof CommandError && error.code === 'STRATAKV_DRAIN_WAIT' && outcome === 'drained')
           await drainer.end(target)

@@ -99,7 +99,7 @@ describe('a drain', () => {
   }
 
   /** Waits for a second, in which the stores `beating` send a heartbeat. */
-  async function awaitStoppable(id: number, beating: number[]): Promise<void> {
+  async function awaitStoppable(id: number, beating: number[]) {
     const done = drainer.awaitStoppable(await drainer.findStore(`${id}`), 1000)
     sample.clock.after(100, () => void beat(...beating))
     return sample.clock.settle(done, 5000)
@@ -122,7 +122,7 @@ describe('a drain', () => {
     await begin(1)
     await expect(awaitStoppable(1, [3])).rejects.toThrow('waiting for the next heartbeats')
     await sample.pd.storeHeartbeat({ ...stats(2), availableBytes: 0 })
-    await expect(awaitStoppable(1, [3])).rejects.toThrow('would lose quorum')
+    await expect(awaitStoppable(1, [3])).rejects.toThrow(/would lose quorum.*; store 2 has the problem disk-full$/)
   })
 
   it('does not count stores that do not reach each other, unless one of them is the drained store', async () => {
@@ -262,11 +262,16 @@ describe('a drain of a node with a PD member', () => {
     for (const id of [1, 2, 3, 5, 6]) await clock.settle(first.putStore(storeMeta(id)), 5000)
 
     const memberIds = machines.map(({ member }) => member!.self.id)
+    const slowIds = new Set<number>()
     let timer = clock.after(0, function beat() {
       timer = clock.after(500, beat)
       const pd = group.serving[0]?.member?.current
       for (const id of [1, 2, 3, 4, 5, 6])
-        void pd?.storeHeartbeat({ ...stats(id), ...(id <= 3 && { pdMemberId: memberIds[id - 1]! }) })
+        void pd?.storeHeartbeat({
+          ...stats(id),
+          slowScore: slowIds.has(id) ? 100 : 1,
+          ...(id <= 3 && { pdMemberId: memberIds[id - 1]! }),
+        })
       void pd?.regionHeartbeat(report(region(2, wholeRange, { stores: [5, 6, 4], confVer: 3 })))
     })
     onTestFinished(() => {
@@ -285,12 +290,13 @@ describe('a drain of a node with a PD member', () => {
     const drain = async (id: number) => {
       const target = await drainer.findStore(`${id}`)
       await drainer.begin(target, 60)
-      await drainer.awaitStoppable(target, 3000)
+      return drainer.awaitStoppable(target, 3000)
     }
     const leaderId = machines.indexOf(group.serving[0]!) + 1
     const [one, other] = [1, 2, 3].filter((id) => id !== leaderId) as [number, number]
     return {
       group,
+      slowIds,
       leaderId,
       one,
       other,
@@ -325,6 +331,14 @@ describe('a drain of a node with a PD member', () => {
     await expect(drain(one)).rejects.toThrow('PD would lose its quorum')
     await expect(untilBack(other)).rejects.toThrow(`its PD member pd-${other} has not caught up`)
     group.machines[other - 1]!.syncMs = 0
+  })
+
+  it.each(['one', 'other'] as const)("names a slow node (%s), and does not make it PD's leader", async (name) => {
+    const { group, slowIds, leaderId, drain, [name]: slowId } = await startCluster()
+    slowIds.add(slowId)
+    await group.clock.advance(1000)
+    expect(await drain(leaderId)).toMatchObject([{ store: { id: slowId } }])
+    expect(await group.leader()).not.toBe(group.machines[slowId - 1])
   })
 
   it("moves PD's leadership away", async () => {

@@ -56,6 +56,11 @@ export class ClusterSnapshot {
     return this.members.filter(({ store_ids }) => stores.some(({ store }) => store_ids.includes(store.id)))
   }
 
+  get slowStores(): readonly PdStore[] {
+    const ids = (this.#report?.problems ?? []).flatMap(({ type, store_ids }) => (type === 'disk-slow' ? store_ids : []))
+    return this.stores.filter(({ store }) => ids.includes(store.id))
+  }
+
   isMemberHealthy({ name, state }: MemberStatus): boolean {
     return state === 'up' && !this.silentMembers.includes(name)
   }

@@ -104,10 +104,12 @@ export class StoreDrainer {
    * nodes. A node is a store, its PD member, and the other stores of its machine. Moves PD's leadership off the node.
    * Takes until the next heartbeats of the other stores.
    *
+   * @returns the stores of other nodes that have a slow disk
    * @throws STRATAKV_DRAIN_WAIT after `timeoutMs`, if the drain has ended in the meantime, or if PD has too few members
    * on other nodes
    */
-  async awaitStoppable({ store: { id, start_timestamp } }: PdStore, timeoutMs: number): Promise<void> {
+  async awaitStoppable({ store: { id, start_timestamp } }: PdStore, timeoutMs: number): Promise<readonly PdStore[]> {
+    let slowStores: readonly PdStore[] = []
     const hasNewHeartbeat = heartbeatWatcher()
     await this.#pollUntil(`store ${id} cannot be stopped yet`, timeoutMs, async () => {
       const { store, status } = await this.#getStore(id)
@@ -121,8 +123,10 @@ export class StoreDrainer {
       const pdReason = await this.#preparePd(cluster, id)
       if (pdReason !== undefined) return pdReason
       if (status.leader_count) return `${pluralize(status.leader_count, 'leader')} left`
+      slowStores = cluster.slowStores.filter((each) => !cluster.nodeOf(id).includes(each))
       return this.#checkRegions(cluster, id, alive)
     })
+    return slowStores
   }
 
   /** Returns why PD cannot do without the node of the store yet. */
@@ -149,7 +153,8 @@ export class StoreDrainer {
     }
 
     if (!own.is_leader) return undefined
-    await this.#deps.pd.change('POST', `/leader/transfer/${encodeURIComponent(remaining[0]!.name)}`)
+    const successor = remaining.find((each) => !cluster.membersOf(cluster.slowStores).includes(each)) ?? remaining[0]!
+    await this.#deps.pd.change('POST', `/leader/transfer/${encodeURIComponent(successor.name)}`)
     return "PD's leader has just moved"
   }
 
@@ -165,7 +170,7 @@ export class StoreDrainer {
       if (!regions.every(isReported)) return unreportedReason
       const atRisk = regionsAtRisk(regions, store.id, toIds(staying))
       if (atRisk.length > 0)
-        return `${pluralize(atRisk.length, 'region')} would lose quorum without the store, including region ${atRisk[0]!.id}`
+        return `${pluralize(atRisk.length, 'region')} would lose quorum without the store, including region ${atRisk[0]!.id}${describeFaults(cluster, atRisk[0]!, stopping)}`
       if (regionsAtRisk(regions, store.id, toIds(staying.filter((each) => alive.includes(each)))).length > 0)
         return 'waiting for the next heartbeats of the other stores'
     }
@@ -259,6 +264,15 @@ export class StoreDrainer {
       await sleep(clock, Math.max(pollIntervalMs, 4 * (now - checkedAt)))
     }
   }
+}
+
+/** Why the region's other stores do not count toward its quorum, such as `; store 3 is busy`. */
+function describeFaults(cluster: ClusterSnapshot, { peers }: PdRegion, stopping: readonly PdStore[]): string {
+  return cluster.stores
+    .filter((each) => !stopping.includes(each) && peers.some(({ store_id }) => store_id === each.store.id))
+    .filter((each) => cluster.faultOf(each) !== undefined)
+    .map((each) => `; store ${each.store.id} ${cluster.faultOf(each)}`)
+    .join('')
 }
 
 function pluralize(count: number, noun: string): string {
