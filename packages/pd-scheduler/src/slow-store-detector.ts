@@ -59,9 +59,8 @@ interface Suspect {
 export class SlowStoreDetector {
   /** A store stays here while it is down, because a restart does not repair a disk. */
   readonly #suspects = new Map<StoreId, Suspect>()
-  /** When each store that is up began to report to this PD leader. */
-  #reportingSince: ReadonlyMap<StoreId, Instant> = new Map()
-  /** The stores that may be slow: they have no peer to be compared with, or are evicted and have only begun to report. */
+  readonly #firstComparedAt = new Map<StoreId, Instant>()
+  /** The stores that may be slow: they have no peer to be compared with, or an earlier PD leader has evicted them. */
   #undecided: readonly StoreId[] = []
 
   /** Must be called after each store heartbeat. */
@@ -73,13 +72,16 @@ export class SlowStoreDetector {
       maxPeerMs: referenceMs(measured, (stats) => (stats[metric] ?? 0) + (stats.loopWaitMs ?? 0)),
     }))
     const throttled = measured.filter(({ stats }) => stats.isThrottled)
-    this.#reportingSince = new Map(
-      measured.map(({ stats: { storeId } }) => [storeId, this.#reportingSince.get(storeId) ?? now]),
-    )
+    const hasPeers = metrics[0]!.minPeerMs !== undefined
 
     const undecided: StoreId[] = []
     for (const { stats, isEvicted } of measured) {
-      const isSlow = isEvicted || this.slowness(stats.storeId, now) !== undefined
+      const firstComparedAt = this.#firstComparedAt.get(stats.storeId) ?? now
+      if (hasPeers) this.#firstComparedAt.set(stats.storeId, firstComparedAt)
+      // Later, an eviction only means that the store has flapped, and is not trusted yet.
+      const isInherited = isEvicted && now - firstComparedAt < recoveryMs
+
+      const isSlow = isInherited || this.slowness(stats.storeId, now) !== undefined
       const factor = isSlow ? recoveryFactor : 1
       const isPeerThrottled = throttled.some((peer) => peer.stats !== stats)
       // A busy event loop hides how fast a peer's disk is. So it takes more to make a store slow than to keep it so.
@@ -93,8 +95,7 @@ export class SlowStoreDetector {
       const slowness =
         measures.find(isClearlySlower) ?? measures.find((each) => isClearlySlower({ ...each, ms: factor * each.ms }))
 
-      if (isEvicted && now - this.#reportingSince.get(stats.storeId)! < recoveryMs) undecided.push(stats.storeId)
-      const hasPeers = metrics[0]!.minPeerMs !== undefined
+      if (isInherited) undecided.push(stats.storeId)
       if (slowness !== undefined && !hasPeers) undecided.push(stats.storeId)
       else this.#record(stats.storeId, slowness, now)
     }

@@ -120,7 +120,13 @@ class UnhealthyStoreEvictor implements SchedulerInstance {
     this.#stability.retain(new Set(stores.map(({ id }) => id)))
 
     // A store that is only waiting out its flaps is better than one that is unhealthy now.
-    const hasTarget = stores.some((store) => store.state === 'Up' && !evicted.includes(store))
+    const hasTarget = stores.some(
+      (store) =>
+        store.state === 'Up' &&
+        !evicted.includes(store) &&
+        !store.isLeaderRejected &&
+        (!store.isLeaderTransferPaused || this.#evicted.includes(store.id)),
+    )
     return evicted
       .filter((store) => hasTarget || !store.hasReported || !this.#policy.isHealthy(store))
       .map(({ id }) => id)

@@ -79,3 +79,9 @@ it('releases a store once it has been well within the limits for ten seconds', (
 it('does not release a slow store that is the first to report to a new PD leader', () => {
   expect(detect()([200])).toEqual([50])
 })
+
+it('judges a recovered store like any other, although it is still evicted for flapping', () => {
+  const report = detect()
+  expect(report([{ isEvicted: true }, 1, 1], 10_000)[0]).toBe(50)
+  expect(report([{ isEvicted: true, applyDelayMs: 5000, compactionMs: 9000 }, 1, 1])[0]).toBe(1)
+})

@@ -579,10 +579,12 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /** True if a slow store has lost all its leaders. @internal */
   hasEvictedSlowStore(): boolean {
-    return this.storeRecords({ includeTombstones: false }).some(
-      ({ meta: { id } }) =>
-        this.coordinator.schedulers.isEvictedAsSlow(id) && this.regions.storeLoad(id).leaderCount === 0,
-    )
+    return this.storeRecords({ includeTombstones: false })
+      .filter((record) => this.isStoreReachable(record.meta.id) && this.slowScore(record) >= slowScores.slow)
+      .some(
+        ({ meta: { id } }) =>
+          this.coordinator.schedulers.isEvictedAsSlow(id) && this.regions.storeLoad(id).leaderCount === 0,
+      )
   }
 
   #drainedTombstones(): StoreId[] {

@@ -155,19 +155,23 @@ it('a store that is slower than its peers loses its leaders, and gets them back 
   await sample.pd.close()
 })
 
-it('stores that have flapped take the leaders of the last other one when that turns slow', async () => {
-  const { sample, stores, pass } = await cluster()
-  for (const id of [2, 2, 3, 3, 4, 4]) {
-    stores.health.set(id, { slowScore: 100 })
-    await pass(15)
-    stores.health.delete(id)
-    await pass(15)
-  }
-  stores.health.set(1, { slowScore: 100 })
-  await pass(30)
-  expect(stores.leaderCount(1)).toBe(0)
-  await sample.pd.close()
-})
+it.each(['has flapped too', 'is drained'])(
+  'stores that have flapped take the leaders of a slow one, if the last other one %s',
+  async (state) => {
+    const { sample, stores, pass } = await cluster()
+    if (state === 'is drained') await sample.pd.coordinator.schedulers.add('evict-leader-scheduler', { store_id: 4 })
+    for (const id of state === 'is drained' ? [2, 2, 3, 3] : [2, 2, 3, 3, 4, 4]) {
+      stores.health.set(id, { slowScore: 100 })
+      await pass(15)
+      stores.health.delete(id)
+      await pass(15)
+    }
+    stores.health.set(1, { slowScore: 100 })
+    await pass(30)
+    expect(stores.leaderCount(1)).toBe(0)
+    await sample.pd.close()
+  },
+)
 
 it('a granted store that turns slow is given no leaders while it is evicted', async () => {
   const { sample, stores, pass, total } = await cluster()
