@@ -18,6 +18,7 @@ import { isNoSpace, restartWhenSpaceIsFree } from './disk-full-restart.ts'
 import { limitHeapGrowth } from './heap-growth.ts'
 import { formatImplementations } from './implementation-lines.ts'
 import type { Plugin } from './node-modules.ts'
+import { collectWhileBusy } from './periodic-gc.ts'
 import type { PlaygroundTidb } from './playground-tidb.ts'
 import type { StoreReady, StoreRemoved } from './supervisor/supervised-store.ts'
 import { warnAboutUnknownKeys } from './unused-keys.ts'
@@ -89,6 +90,7 @@ export async function runNode({
     return
   }
   limitHeapGrowth(embeddedClock(), memoryBudgets(node.config).limitBytes)
+  collectWhileBusy(embeddedClock())
   let reason: string
   try {
     // Starting the profiler pauses the process, and for longer under load. Its module logs a failure.
