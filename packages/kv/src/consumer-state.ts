@@ -151,6 +151,7 @@ export class ConsumerState {
   /** Returns false if the job has been aborted, and its handler must not run. */
   onLoaded(lease: Lease, now: Instant): boolean {
     const job = this.#active.get(lease)
+    if (job !== undefined && now >= job.lostAt) this.#onLeaseLost(lease, now)
     if (job?.stage.name !== 'loading') return false
     this.#setStage(job, { name: 'running', until: now + this.#options.timeoutMs })
     return true
@@ -295,7 +296,9 @@ export class ConsumerState {
     this.#checkAt = this.#active.size > 0 ? now + checkShare * leaseMs : never
 
     for (const [lease, job] of this.#active) {
-      if (job.lostAt !== never) job.lostAt = Math.min(job.lostAt + blockedMs, now + lossShare * leaseMs)
+      // A handler must not start on a lease that may have ended.
+      if (job.lostAt !== never && job.stage.name !== 'loading')
+        job.lostAt = Math.min(job.lostAt + blockedMs, now + lossShare * leaseMs)
       if (now >= job.lostAt) this.#onLeaseLost(lease, now)
       else if (now >= job.renewAt) this.#renewals.add(lease)
 

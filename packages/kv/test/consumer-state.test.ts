@@ -219,3 +219,17 @@ describe('close', () => {
     expect(driver.state.wakeAt).toBe(Infinity)
   })
 })
+
+it.each(['timer', 'payload'])(
+  'starts no handler after a block as long as its lease, if the %s comes first',
+  (first) => {
+    const { state } = new Driver()
+    const lease = job('a')
+    const claimed: Claimed = { leases: [lease], next: [500, ''], hasMore: false, nextDueInMs: undefined }
+    state.onCommitted({ renewed: new Set(), claimed }, 0)
+    state.advance(0)
+
+    if (first === 'timer') state.advance(leaseMs)
+    expect(state.onLoaded(lease, leaseMs)).toBe(false)
+  },
+)
