@@ -1,5 +1,5 @@
 import { type RegionId, type StoreId, StrataError, type Timestamp } from '@stratakv/core'
-import { errorMessage } from '@stratakv/core/internal'
+import { errorMessage, overLimit } from '@stratakv/core/internal'
 import { MetadataError } from './metadata-error.ts'
 import { PdRequestError } from './pd-request-error.ts'
 
@@ -78,7 +78,10 @@ export function invalidSafePointError(requested: Timestamp, bound: Timestamp, re
 }
 
 export function pdLimitError(limitName: string, limit: number, requested: number): PdRequestError {
-  return new PdRequestError('PD_LIMIT', `${limitName}: ${requested} exceeds the limit of ${limit}`)
+  return overLimit(
+    'pd-metadata',
+    new PdRequestError('PD_LIMIT', `${limitName}: ${requested} exceeds the limit of ${limit}`),
+  )
 }
 
 /** An etcd request was rejected. If etcd has the same error, `reason` is its text. */

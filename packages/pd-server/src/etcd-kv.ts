@@ -1,5 +1,5 @@
 import { compareBytes, MiB } from '@stratakv/core'
-import { toHex } from '@stratakv/core/internal'
+import { overLimit, toHex } from '@stratakv/core/internal'
 import { InvalidEtcdRequestError } from './errors.ts'
 import { decodeEntry, type EtcdKeyValue, type EtcdRange, entryJson } from './etcd-entry.ts'
 import { type EtcdEvent, EtcdHistory, type PreparedChange } from './etcd-history.ts'
@@ -171,7 +171,8 @@ export class EtcdKv {
       const size = (entry: EtcdKeyValue | undefined) => (entry === undefined ? 0 : sizeOf(entry))
       let used = this.#usage[index]!
       for (const [hex, entry] of staged) used += size(entry) - size(this.#entries.get(hex))
-      if (used > limit && used > this.#usage[index]!) throw new InvalidEtcdRequestError('mvcc: database space exceeded')
+      if (used > limit && used > this.#usage[index]!)
+        throw overLimit('pd-metadata', new InvalidEtcdRequestError('mvcc: database space exceeded'))
       return used
     })
     return {

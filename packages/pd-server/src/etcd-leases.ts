@@ -1,4 +1,5 @@
 import { AssertionError, ClosedError, type Random, StrataError, type Timer } from '@stratakv/core'
+import { overLimit } from '@stratakv/core/internal'
 import { InvalidEtcdRequestError } from './errors.ts'
 import { parseLeaseId } from './etcd-entry.ts'
 import type { PreparedChange } from './etcd-history.ts'
@@ -84,7 +85,8 @@ export class EtcdLeases {
     if (ttlSeconds > maxTtlSeconds) throw new InvalidEtcdRequestError('too large lease TTL')
     return this.#deps.queue.run(async () => {
       if (this.#leases.has(id)) throw new InvalidEtcdRequestError('lease already exists')
-      if (this.#leases.size >= maxLeaseCount) throw new InvalidEtcdRequestError('mvcc: database space exceeded')
+      if (this.#leases.size >= maxLeaseCount)
+        throw overLimit('pd-metadata', new InvalidEtcdRequestError('mvcc: database space exceeded'))
       const lease = { id: id || this.#unusedId(), ttlSeconds: Math.max(ttlSeconds, minTtlSeconds) }
       const value = encodeJson({ ttl: lease.ttlSeconds })
       await this.#deps.metadata.commit([{ key: metadataKeys.etcdLease(lease.id), value }])

@@ -6,7 +6,7 @@ import {
   type Timestamp,
   tenantServicePrefix,
 } from '@stratakv/core'
-import { builtInGcCaller, externalGcMarkerKey, tidbGcMarker } from '@stratakv/core/internal'
+import { builtInGcCaller, externalGcMarkerKey, overLimit, tidbGcMarker } from '@stratakv/core/internal'
 import { invalidSafePointError, invalidServiceError, pdLimitError, tidbRegisteredError } from './errors.ts'
 import type { EtcdKv } from './etcd-kv.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'
@@ -252,7 +252,8 @@ export class GcSafePoints {
    */
   #checkNotInFuture(safePoint: Timestamp): void {
     const bound = composeTimestamp(this.#deps.unixMs() + maxClockSkewMs, 0)
-    if (safePoint > bound) throw invalidSafePointError(safePoint, bound, 'a safe point cannot be in the future')
+    if (safePoint > bound)
+      throw overLimit('timestamp', invalidSafePointError(safePoint, bound, 'a safe point cannot be in the future'))
   }
 
   state(): GcState {
