@@ -107,6 +107,7 @@ describe('a write of a transaction', () => {
       startTs: 10n,
       shortValue: bytes('x'),
       hasOverlappedRollback: true,
+      lastChangeTs: undefined,
       gcFence: 0n,
     } as const
     txn.putWrite(encodeKey(bytes('a')), 20n, write)

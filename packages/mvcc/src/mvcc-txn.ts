@@ -12,6 +12,7 @@ interface DeferredLock {
   readonly lock: Lock
   /** The key has a pessimistic lock, which the commit has to remove. */
   readonly replacesPessimistic: boolean
+  readonly lastChangeTs: Timestamp | undefined
 }
 
 /**
@@ -71,8 +72,8 @@ export class MvccTxn {
   }
 
   /** Defers a lock until {@link commitDeferred} or {@link putDeferredLocks} is called. */
-  deferLock(key: Uint8Array, lock: Lock, replacesPessimistic: boolean): void {
-    this.deferred.push({ key, lock, replacesPessimistic })
+  deferLock(key: Uint8Array, lock: Lock, replacesPessimistic: boolean, lastChangeTs?: Timestamp): void {
+    this.deferred.push({ key, lock, replacesPessimistic, lastChangeTs })
   }
 
   /**
@@ -81,9 +82,9 @@ export class MvccTxn {
    * afterwards. CDC uses this order to distinguish one-phase from two-phase commits.
    */
   commitDeferred(commitTs: Timestamp): void {
-    for (const { key, lock, replacesPessimistic } of this.deferred) {
+    for (const { key, lock, replacesPessimistic, lastChangeTs } of this.deferred) {
       if (replacesPessimistic) this.unlock(key)
-      this.putWrite(key, commitTs, createWrite(writeKindOf(lock.kind), lock.startTs, lock.shortValue))
+      this.putWrite(key, commitTs, createWrite(writeKindOf(lock.kind), lock.startTs, lock.shortValue, lastChangeTs))
     }
     this.deferred = []
   }

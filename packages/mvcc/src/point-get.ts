@@ -17,7 +17,7 @@ import { appendTs, decodeKey, newestVersionKey, timestampBytes, tsOf, versionsEn
 import { decodeLock } from './lock-record.ts'
 import { loadValue, type ValueLocator } from './value.ts'
 import { findVisiblePut, peekUnfencedPut, seekVersion, versionAt } from './version-cursor.ts'
-import { decodeWrite, type Write } from './write-record.ts'
+import { decodeWrite, isFenced, type Write } from './write-record.ts'
 
 /**
  * Reads the value of one key at `view.readTs`; `undefined` when there is none.
@@ -52,9 +52,26 @@ function readNewest(source: EngineReader, key: Uint8Array, view: ReadView): Mayb
     if (newest === undefined) return undefined
     const write = tsOf(newest.key) <= view.readTs ? decodeWrite(newest.value) : undefined
     if (write?.kind === 'delete') return undefined
-    return write?.kind === 'put' && write.gcFence === undefined
-      ? load(write)
-      : chain(findPutOf(source, key, view), load)
+    if (write === undefined || write.gcFence !== undefined) return chain(findPutOf(source, key, view), load)
+    if (write.kind === 'put') return load(write)
+    const { lastChangeTs } = write
+    return chain(
+      lastChangeTs === undefined ? findPutOf(source, key, view) : putAt(source, key, lastChangeTs, view),
+      load,
+    )
+  })
+}
+
+/** The visible put, given the timestamp of the key's last change. An exact lookup is much cheaper than a cursor. */
+function putAt(
+  source: EngineReader,
+  key: Uint8Array,
+  commitTs: Timestamp,
+  view: ReadView,
+): MaybePromise<Write | undefined> {
+  return chain(source.get('write', appendTs(key, commitTs)), (record) => {
+    const write = record && decodeWrite(record)
+    return write?.kind === 'put' && !isFenced(write, view.readTs) ? write : undefined
   })
 }
 

@@ -9,6 +9,7 @@ import {
   runSteps,
   type Steps,
   type Timestamp,
+  wait,
 } from '@stratakv/core'
 import { awaitPromise } from '@stratakv/core/internal'
 import { PagedLookup, visitVersions } from './batch-lookup.ts'
@@ -142,7 +143,18 @@ export class MvccReader {
   *newestDataSteps(key: Uint8Array, newest: VersionedWrite): Steps<VersionedWrite | undefined> {
     if (isFenced(newest.write, maxTimestamp)) return undefined
     if (newest.write.kind === 'put' || newest.write.kind === 'delete') return newest
-    return yield* this.dataWriteSteps(key, newest.commitTs - 1n)
+    return yield* this.dataWriteSteps(key, newest.write.lastChangeTs ?? newest.commitTs - 1n)
+  }
+
+  /**
+   * The {@link Write.lastChangeTs} for a new `lock` record of a key that the caller has locked or latched. `undefined` if
+   * there is no record to skip.
+   */
+  *lastChangeSteps(key: Uint8Array): Steps<Timestamp | undefined> {
+    const newest = yield* wait(this.seekWrite(key, maxTimestamp))
+    if (newest === undefined || newest.write.kind === 'put' || newest.write.kind === 'delete') return undefined
+    if (isFenced(newest.write, maxTimestamp)) return 0n
+    return newest.write.lastChangeTs ?? (yield* this.dataWriteSteps(key, maxTimestamp))?.commitTs ?? 0n
   }
 
   /** The value of a put record or a put lock. @throws DefaultNotFoundError */

@@ -45,10 +45,17 @@ export function* findDataWrite(
     const write = decodeWrite(cursor.value)
     if (isFenced(write, readTs)) return undefined
     if (write.kind === 'put' || write.kind === 'delete') return { commitTs: tsOf(cursor.key), write }
-    const moved = cursor.next()
+    const moved = moveToOlderData(cursor, key, write)
     if (isPromise(moved)) yield* awaitPromise(moved)
   }
   return undefined
+}
+
+/** Moves the cursor from `write`, which changes no data, to the next record that may. */
+function moveToOlderData(cursor: EngineIterator, key: Uint8Array, { lastChangeTs }: Write): MaybePromise<boolean> {
+  // A damaged timestamp must not send the cursor back.
+  const canSeek = lastChangeTs !== undefined && lastChangeTs < tsOf(cursor.key)
+  return canSeek ? seekVersion(cursor, key, lastChangeTs) : cursor.next()
 }
 
 /**
@@ -67,7 +74,7 @@ export function* findVisiblePut(cursor: EngineIterator, key: Uint8Array, readTs:
     const write = decodeWrite(cursor.value)
     if (write.kind === 'delete' || isFenced(write, readTs)) return undefined
     if (write.kind === 'put') return write
-    const moved = cursor.next()
+    const moved = moveToOlderData(cursor, key, write)
     if (isPromise(moved)) yield* awaitPromise(moved)
   }
   return undefined

@@ -9,7 +9,7 @@ import { findPutOf } from './point-get.ts'
 import { rowKind, type ScanWindow } from './scan-window.ts'
 import { timestampSuffix } from './version-cursor.ts'
 import type { VersionRecords } from './version-stream.ts'
-import { decodeWrite, isFenced, kindBytes, shortValueTag, type Write } from './write-record.ts'
+import { decodeWrite, isFenced, kindBytes, lastChangeTag, shortValueTag, type Write } from './write-record.ts'
 
 // Step 2 of the scanner's overview. The outcome of a key is set by its newest *deciding* record at or below `readTs`:
 // a put, a delete, a record that its GC fence hides, or one that cannot be decoded. Ascending, the newest version comes
@@ -146,6 +146,13 @@ export class VersionFinder {
     while (varintEnd < end && bytes[varintEnd]! >= 0x80) varintEnd++
     varintEnd++
     const hasValue = varintEnd < end
+    if (
+      bytes[start] === kindBytes.lock &&
+      varintEnd + 9 === end &&
+      bytes[varintEnd] === lastChangeTag &&
+      varintEnd - start - 1 <= maxPlainVarintBytes
+    )
+      return false
     const isPlain =
       varintEnd - start - 1 <= maxPlainVarintBytes &&
       (hasValue

@@ -26,6 +26,11 @@ export interface Write {
    * nonzero fence reaches this record, it treats the key as absent.
    */
   readonly gcFence: Timestamp | undefined
+  /**
+   * Lets a read pass a run of `lock` records with one seek, like `last_change_ts` of TiKV 6.5: the `commit_ts` of the
+   * newest put or delete below this `lock` record, or 0 if there is none. GC may have removed a delete since.
+   */
+  readonly lastChangeTs: Timestamp | undefined
 }
 
 /** A write record and its commit timestamp. */
@@ -34,8 +39,13 @@ export interface VersionedWrite {
   readonly write: Write
 }
 
-export function createWrite(kind: WriteKind, startTs: Timestamp, shortValue?: Uint8Array): Write {
-  return { kind, startTs, shortValue, hasOverlappedRollback: false, gcFence: undefined }
+export function createWrite(
+  kind: WriteKind,
+  startTs: Timestamp,
+  shortValue?: Uint8Array,
+  lastChangeTs?: Timestamp,
+): Write {
+  return { kind, startTs, shortValue, hasOverlappedRollback: false, gcFence: undefined, lastChangeTs }
 }
 
 const protectedRollbackShortValue = 0x70
@@ -71,6 +81,7 @@ export const kindBytes: Readonly<Record<WriteKind, number>> = { put: 0x50, delet
 export const shortValueTag = 0x76
 const overlappedRollbackTag = 0x52
 const gcFenceTag = 0x46
+export const lastChangeTag = 0x4c
 
 function kindOf(byte: number): WriteKind | undefined {
   switch (byte) {
@@ -95,7 +106,8 @@ export function encodeWrite(write: Write): Uint8Array {
       varint64Bytes(write.startTs) +
       (shortValue === undefined ? 0 : 2 + shortValue.length) +
       (write.hasOverlappedRollback ? 1 : 0) +
-      (write.gcFence === undefined ? 0 : 9),
+      (write.gcFence === undefined ? 0 : 9) +
+      (write.lastChangeTs === undefined ? 0 : 9),
   )
   writer.byte(kindBytes[write.kind])
   writer.varint(write.startTs)
@@ -109,6 +121,10 @@ export function encodeWrite(write: Write): Uint8Array {
   if (write.gcFence !== undefined) {
     writer.byte(gcFenceTag)
     writer.uint64(write.gcFence)
+  }
+  if (write.lastChangeTs !== undefined) {
+    writer.byte(lastChangeTag)
+    writer.uint64(write.lastChangeTs)
   }
   return writer.finish()
 }
@@ -126,6 +142,7 @@ export function decodeWrite(record: Uint8Array): Write {
   let shortValue: Uint8Array | undefined
   let hasOverlappedRollback = false
   let gcFence: Timestamp | undefined
+  let lastChangeTs: Timestamp | undefined
   let isKnownTag = true
   while (isKnownTag && !reader.isAtEnd) {
     switch (reader.byte()) {
@@ -138,11 +155,14 @@ export function decodeWrite(record: Uint8Array): Write {
       case gcFenceTag:
         gcFence = reader.uint64()
         break
+      case lastChangeTag:
+        lastChangeTs = reader.uint64()
+        break
       default:
         isKnownTag = false
     }
   }
-  return { kind, startTs, shortValue, hasOverlappedRollback, gcFence }
+  return { kind, startTs, shortValue, hasOverlappedRollback, gcFence, lastChangeTs }
 }
 
 /** True if an encoded write record is a delete. Does not validate the rest of the record. */

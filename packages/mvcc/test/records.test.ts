@@ -214,6 +214,7 @@ function randomWrite(random: SeededRandom): Write {
     startTs: randomTimestamp(random),
     shortValue: random.uint32() % 2 === 0 ? randomBytes(random, 255) : undefined,
     hasOverlappedRollback: random.uint32() % 2 === 0,
+    lastChangeTs: random.uint32() % 2 === 0 ? randomTimestamp(random) : undefined,
     gcFence: random.uint32() % 2 === 0 ? randomTimestamp(random) : undefined,
   }
 }

@@ -1,5 +1,6 @@
 import type { Timestamp } from '@stratakv/core'
 import { type Steps, wait } from '@stratakv/core'
+import { overLimit } from '@stratakv/core/internal'
 import { CommitTsExpiredError, InvalidTxnRequestError, TxnLockNotFoundError } from '../errors.ts'
 import { decodeKey, isEncodedFrom } from '../key.ts'
 import { maxRollbackTsCount } from '../lock-record.ts'
@@ -41,15 +42,19 @@ export function* commitKey(
   if (commitTs < minCommitTs) throw new CommitTsExpiredError(startTs, commitTs, decodeKey(key), minCommitTs)
   const recordTs = commitTs > lock.closedTs ? commitTs : lock.closedTs + 1n
   if (recordTs !== commitTs && isEncodedFrom(key, lock.primary))
-    throw new InvalidTxnRequestError(
-      `commit timestamp ${commitTs} is older than the prewrite, and a backup or watch may have passed it: fetch it from PD after the prewrite`,
+    throw overLimit(
+      'backdated-commit',
+      new InvalidTxnRequestError(
+        `commit timestamp ${commitTs} is older than the prewrite, and a backup or watch may have passed it: fetch it from PD after the prewrite`,
+      ),
     )
 
   const overlapsRollback =
     lock.rollbackTs.length < maxRollbackTsCount
       ? lock.rollbackTs.includes(recordTs)
       : (yield* wait(reader.seekWrite(key, recordTs)))?.commitTs === recordTs
-  const write = createWrite(writeKindOf(lock.kind), startTs, lock.shortValue)
+  const lastChangeTs = lock.kind === 'lock' ? yield* reader.lastChangeSteps(key) : undefined
+  const write = createWrite(writeKindOf(lock.kind), startTs, lock.shortValue, lastChangeTs)
   // A GC fence guards against rewriting a record that GC has already removed. This record is new, so it needs no
   // fence.
   txn.putWrite(key, recordTs, overlapsRollback ? withOverlappedRollback(write, undefined) : write)

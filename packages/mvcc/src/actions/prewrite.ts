@@ -159,7 +159,9 @@ export function* prewriteKey(
     newest = yield* checkForNewerVersion(reader, properties, mutation, mustNotExist)
   yield* checkAssertion(reader, properties, mutation, mustNotExist, newest)
   if (mutation.kind === 'check-not-exists') return minCommitTsForCheckNotExists(properties, secondaries)
-  return putLock(txn, properties, concurrencyControl, mutation, existingLock, forUpdateTs, secondaries)
+  const commitsLockRecord = mutation.kind === 'lock' && properties.commitKind.type === 'one-phase'
+  const lastChangeTs = commitsLockRecord ? yield* reader.lastChangeSteps(mutation.key) : undefined
+  return putLock(txn, properties, concurrencyControl, mutation, existingLock, forUpdateTs, secondaries, lastChangeTs)
 }
 
 function checkExistingLock(lock: Lock, { startTs, mode }: PrewriteProperties, mutation: KeyMutation): void {
@@ -289,6 +291,7 @@ function putLock(
   pessimisticLock: Lock | undefined,
   forUpdateTs: Timestamp,
   secondaries: readonly Uint8Array[] | undefined,
+  lastChangeTs: Timestamp | undefined,
 ): Timestamp {
   const { startTs, primary, commitKind, txnSize, closedTs = 0n } = properties
   const kind = lockKindOf(mutation.kind)
@@ -328,7 +331,7 @@ function putLock(
   concurrencyControl.setMemoryLock(mutation.key, lock)
   // With one-phase commit the lock is deferred, and is written only on a fallback to two-phase commit. See
   // `MvccTxn.commitDeferred` and `MvccTxn.putDeferredLocks`.
-  if (commitKind.type === 'one-phase') txn.deferLock(mutation.key, lock, pessimisticLock !== undefined)
+  if (commitKind.type === 'one-phase') txn.deferLock(mutation.key, lock, pessimisticLock !== undefined, lastChangeTs)
   else txn.putLock(mutation.key, lock)
   return minCommitTs
 }
