@@ -22,7 +22,8 @@ export interface ChannelContext {
   readonly activeCalls: Set<ChannelCall<never, unknown>>
 }
 
-const userAgent = 'grpc-node-stratakv'
+/** Sent with every call. It tells a server that the caller is StrataKV's own client or node. */
+export const userAgent = 'grpc-node-stratakv'
 /** Longest `grpc-timeout`: the protocol allows 8 digits, which is about 27 hours in milliseconds. */
 const maxTimeoutMs = 99_999_999
 

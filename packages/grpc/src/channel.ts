@@ -47,8 +47,8 @@ export interface GrpcRpcOptions {
    */
   readonly connectionsPerAddress?: number
   /**
-   * Maximum response size. A larger one fails its call with RESOURCE_EXHAUSTED. Default: 256 MiB, because PD's region
-   * lists are large.
+   * Maximum response size. A larger one fails its call with RESOURCE_EXHAUSTED. Default: 512 MiB, because a scan
+   * can return a whole region.
    */
   readonly maxMessageBytes?: number
   /** Connection timeout, including the TLS handshake. Default: 5 s. */
@@ -82,7 +82,7 @@ export const validGrpcRpcOptions = is.options<GrpcRpcOptions>({
 
 const defaults: Required<Omit<GrpcRpcOptions, 'security'>> = {
   connectionsPerAddress: 1,
-  maxMessageBytes: 256 * 1024 ** 2,
+  maxMessageBytes: 512 * 1024 ** 2,
   connectTimeoutMs: 5000,
   keepaliveIntervalMs: 10_000,
   keepaliveTimeoutMs: 3000,

@@ -1,5 +1,6 @@
 import { gunzipSync, inflateSync, type ZlibOptions } from 'node:zlib'
 import { RpcStatusError, rpcStatus } from '@stratakv/core'
+import { overLimit } from '@stratakv/core/internal'
 import type { Decompress } from './message-frames.ts'
 
 /** Value of `grpc-accept-encoding`: the encodings that {@link decompressorFor} supports. */
@@ -38,7 +39,13 @@ function unzipWith(unzip: (bytes: Uint8Array, options: ZlibOptions) => Buffer): 
     } catch (cause) {
       const { code, message: detail } = cause as NodeJS.ErrnoException
       throw code === 'ERR_BUFFER_TOO_LARGE'
-        ? new RpcStatusError(rpcStatus.resourceExhausted, `decompressed message exceeds the limit of ${maxBytes} bytes`)
+        ? overLimit(
+            'request-size',
+            new RpcStatusError(
+              rpcStatus.resourceExhausted,
+              `decompressed message exceeds the limit of ${maxBytes} bytes`,
+            ),
+          )
         : new RpcStatusError(rpcStatus.internal, `failed to decompress message: ${detail}`, { cause })
     }
   }

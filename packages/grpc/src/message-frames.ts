@@ -1,4 +1,5 @@
 import { RpcStatusError, rpcStatus } from '@stratakv/core'
+import { overLimit } from '@stratakv/core/internal'
 import { objectOverheadBytes } from './request-memory.ts'
 
 /**
@@ -96,9 +97,12 @@ export class FrameReader {
   #readMessageLength(): number {
     const messageBytes = this.#coalesce(prefixBytes).readUInt32BE(1)
     if (messageBytes <= this.#maxMessageBytes) return messageBytes
-    throw new RpcStatusError(
-      rpcStatus.resourceExhausted,
-      `message of ${messageBytes} bytes exceeds the limit of ${this.#maxMessageBytes} bytes`,
+    throw overLimit(
+      'request-size',
+      new RpcStatusError(
+        rpcStatus.resourceExhausted,
+        `message of ${messageBytes} bytes exceeds the limit of ${this.#maxMessageBytes} bytes`,
+      ),
     )
   }
 

@@ -1,5 +1,5 @@
 import { type Clock, type Instant, KiB, RpcStatusError, rpcStatus } from '@stratakv/core'
-import { maxMessageFields } from '@stratakv/core/internal'
+import { maxMessageFields, overLimit } from '@stratakv/core/internal'
 
 /**
  * Estimated heap bytes used by one decoded field or one received chunk: an object or a typed array, plus its slot in an
@@ -57,9 +57,12 @@ export class RequestMemory {
    */
   resize(call: PartialRequest, fromBytes: number, toBytes: number): void {
     if (toBytes > smallRequestBytes && toBytes > fromBytes && !this.#fits(fromBytes, toBytes)) {
-      const error = new RpcStatusError(
-        rpcStatus.unavailable,
-        `requests in flight use ${this.#usedBytes} of ${this.#limitBytes} bytes of memory; retry later or send smaller batches`,
+      const error = overLimit(
+        'request-memory',
+        new RpcStatusError(
+          rpcStatus.unavailable,
+          `requests in flight use ${this.#usedBytes} of ${this.#limitBytes} bytes of memory; retry later or send smaller batches`,
+        ),
       )
       for (const [partialRequest, startedAt] of this.#partialRequests) {
         if (this.#clock.now() - startedAt < minEvictionAgeMs || this.#fits(fromBytes, toBytes)) break

@@ -1,6 +1,6 @@
 import type { RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
-import { type Clock, type MemoryUsage, type MethodBinding, MiB } from '@stratakv/core'
+import { type Clock, type MemoryUsage, type MethodBinding, MiB, type RpcStatusError } from '@stratakv/core'
 import { ByteQuota, setImmediate } from '@stratakv/core/internal'
 import { ActiveCalls } from './active-calls.ts'
 import { CallScheduler } from './call-scheduler.ts'
@@ -29,6 +29,8 @@ export interface RpcServerDeps {
   readonly http1AllowsUnauthenticated?: boolean | undefined
   /** Called when a handler throws anything but RpcStatusError, which is a bug. The caller gets INTERNAL. */
   readonly onUnexpectedError: UnexpectedErrorHandler
+  /** Called with the status of each call that the server ends with an error. Must not throw. */
+  readonly onCallFailed?: (error: RpcStatusError) => void
 }
 
 export interface RpcServerOptions {
@@ -54,8 +56,8 @@ export interface RpcServerOptions {
    */
   readonly maxConnectionCount?: number
   /**
-   * Limits on responses that clients have not read yet. Above a limit, the connection's unary calls are rejected with
-   * UNAVAILABLE and its streams get backpressure. Default: 256 MiB in total, 64 MiB per connection.
+   * Limits on responses that clients have not read yet. Above a limit, the connection's unary calls wait
+   * and its streams get backpressure. Default: 256 MiB in total, 64 MiB per connection.
    */
   readonly unreadResponses?: UnreadResponsesOptions
 }
@@ -112,6 +114,7 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
     requestMemory,
     maxReceiveBytes,
     reportUnexpectedError,
+    onCallFailed: deps.onCallFailed,
   })
   const connections = new Set<ServerConnection>()
   let closing: Promise<void> | undefined

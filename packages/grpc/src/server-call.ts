@@ -9,7 +9,7 @@ import {
   StrataError,
   type Timer,
 } from '@stratakv/core'
-import { errorMessage, ParseError } from '@stratakv/core/internal'
+import { errorMessage, overLimit, ParseError } from '@stratakv/core/internal'
 import type { ActiveCalls } from './active-calls.ts'
 import type { CallScheduler } from './call-scheduler.ts'
 import { type CallOutcome, toTrailers } from './call-status.ts'
@@ -31,6 +31,7 @@ export interface ServerContext {
   /** Maximum size of a request message. A larger one fails its call with RESOURCE_EXHAUSTED. */
   readonly maxReceiveBytes: number
   readonly reportUnexpectedError: UnexpectedErrorHandler
+  readonly onCallFailed?: ((error: RpcStatusError) => void) | undefined
 }
 
 /** An incoming call. */
@@ -229,7 +230,7 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
     } catch (cause) {
       if (cause instanceof RpcStatusError) throw cause
       if (cause instanceof ParseError && cause.code === 'TOO_MANY_FIELDS')
-        throw new RpcStatusError(rpcStatus.resourceExhausted, cause.message, { cause })
+        throw overLimit('request-size', new RpcStatusError(rpcStatus.resourceExhausted, cause.message, { cause }))
       const detail = errorMessage(cause)
       throw new RpcStatusError(rpcStatus.internal, `malformed request: ${detail}`, { cause })
     }
@@ -259,9 +260,12 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
     if (!this.canSend) return
     if (this.context.unreadResponses.shouldDropResponses(this.peer)) {
       this.finish(
-        new RpcStatusError(
-          rpcStatus.unavailable,
-          'too many unread responses on this connection; retry with fewer requests in flight',
+        overLimit(
+          'response-memory',
+          new RpcStatusError(
+            rpcStatus.unavailable,
+            'too many unread responses on this connection; retry with fewer requests in flight',
+          ),
         ),
       )
       return
@@ -271,7 +275,7 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
       buffers = frameMessage(this.method.response.encode(message))
     } catch (cause) {
       if (!(cause instanceof StrataError && cause.code === 'PROTO_TOO_LARGE')) throw cause
-      this.finish(new RpcStatusError(rpcStatus.resourceExhausted, cause.message, { cause }))
+      this.finish(overLimit('response-size', new RpcStatusError(rpcStatus.resourceExhausted, cause.message, { cause })))
       return
     }
     const { stream } = this
@@ -292,6 +296,7 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
   protected finish(outcome: CallOutcome): void {
     if (this.#outcome !== undefined) return
     this.#setOutcome(outcome)
+    if (outcome !== 'ok') this.context.onCallFailed?.(outcome)
     if (!this.canSend) return
     const { stream } = this
     if (stream.headersSent) stream.end()

@@ -1,4 +1,5 @@
-import { isPromise, type MethodDefinition, RpcStatusError, rpcStatus, type UnaryHandler } from '@stratakv/core'
+import { isPromise, type MethodDefinition, type UnaryHandler } from '@stratakv/core'
+import { queueMicrotask } from '@stratakv/core/internal'
 import type { WaitingCall } from './call-scheduler.ts'
 import { type IncomingCall, requestCountError, ServerCall, type ServerContext } from './server-call.ts'
 
@@ -7,6 +8,7 @@ export class ServerUnary extends ServerCall implements WaitingCall {
   readonly #handler: UnaryHandler<unknown, unknown>
   /** Undefined until the request is complete, and after the call has ended. */
   #request: Uint8Array | undefined
+  #cancelLimitWait: (() => void) | undefined
 
   constructor(
     call: IncomingCall,
@@ -36,7 +38,12 @@ export class ServerUnary extends ServerCall implements WaitingCall {
     this.runOrFail(() => {
       // Check the limit on unread responses right before the handler runs. Checking when the request headers arrive
       // would be too early: in a burst of calls, all headers arrive before any handler has produced a response.
-      if (this.isOverUnreadLimit) throw unreadLimitError()
+      if (this.isOverUnreadLimit) {
+        this.#cancelLimitWait = this.context.unreadResponses.whenBelowLimit(this.peer, () =>
+          queueMicrotask(() => this.isActive && this.context.scheduler.add(this)),
+        )
+        return
+      }
       const response = this.#handler(this.decode(this.#request!), this)
       if (isPromise(response)) this.#respondLater(response)
       else this.respond(response)
@@ -52,7 +59,9 @@ export class ServerUnary extends ServerCall implements WaitingCall {
     if (this.#request === undefined) throw requestCountError()
   }
 
-  protected handleClose(): void {}
+  protected handleClose(): void {
+    this.#cancelLimitWait?.()
+  }
 
   #respondLater(pending: Promise<unknown>): void {
     const sizeBytes = this.takeRequestBytes()
@@ -67,15 +76,4 @@ export class ServerUnary extends ServerCall implements WaitingCall {
       },
     )
   }
-}
-
-/**
- * Uses UNAVAILABLE, which makes clients back off and retry. Clients would not retry RESOURCE_EXHAUSTED, because that
- * status is also used for a message that is too large.
- */
-function unreadLimitError(): RpcStatusError {
-  return new RpcStatusError(
-    rpcStatus.unavailable,
-    'too many unread responses on this connection; the call was not executed',
-  )
 }

@@ -28,7 +28,7 @@ interface Waiter {
 /**
  * Tracks responses that were written to the transport but not yet read by the client. Without a limit, a client that
  * sends many requests and reads nothing would keep all its responses in memory. Above the limit, the connection's unary
- * calls are rejected before they run, and its streams get backpressure. The response that crosses the limit is still
+ * calls wait before they run, and its streams get backpressure. The response that crosses the limit is still
  * sent, and clients that read their responses are unaffected.
  */
 export class UnreadResponses {
