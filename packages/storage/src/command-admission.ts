@@ -8,6 +8,7 @@ import {
   ServerIsBusyError,
   type WriteAdmission,
 } from '@stratakv/core'
+import { overLimit } from '@stratakv/core/internal'
 import type { WriteCommand } from './command.ts'
 import type { CommandSchedulerDeps, CommandSchedulerOptions } from './command-scheduler-options.ts'
 import type { SchedulerMetrics } from './scheduler-metrics.ts'
@@ -67,6 +68,8 @@ export class CommandAdmission {
 
   /** Counts the command as in flight until `leave`, or returns the error to reject it with. */
   enter(command: CommandInfo, isHighPriority: boolean, requestSource: string): Error | undefined {
+    if (this.#pendingCount >= this.#options.maxPendingCommandCount)
+      return overLimit('pending-commands', this.#reject(command, 'admit', { retryAfterMs: 0 }))
     const decision = this.#checkAdmission(command, isHighPriority, requestSource)
     if (decision !== 'admitted') return this.#reject(command, 'admit', decision)
     this.#pendingBytes += command.writeBytes
@@ -115,8 +118,7 @@ export class CommandAdmission {
     isHighPriority: boolean,
     requestSource: string,
   ): AdmissionRejection | 'admitted' {
-    const { maxPendingCommandCount, pendingWriteThresholdBytes } = this.#options
-    if (this.#pendingCount >= maxPendingCommandCount) return { retryAfterMs: 0 }
+    const { pendingWriteThresholdBytes } = this.#options
     if (!isHighPriority && this.#pendingBytes >= pendingWriteThresholdBytes) return { retryAfterMs: 0 }
     if (purpose === 'release') return 'admitted'
 

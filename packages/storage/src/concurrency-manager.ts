@@ -52,6 +52,8 @@ export interface ConcurrencyManager {
   checkKey(key: Uint8Array, check: LockCheck): void
   /** Calls `check` with every lock in `[start, end)`, in key order. An empty end is unbounded. */
   checkRange(start: Uint8Array, end: Uint8Array, check: LockCheck): void
+  /** Calls `notify` when the guard that now holds `key` is released. Returns a function that cancels this. */
+  onRelease(key: Uint8Array, notify: () => void): () => void
   /**
    * Retains the memory locks of a write whose outcome is unknown, so that readers see them until the store closes. This
    * is necessary because the write may turn out to be committed after a restart.
@@ -67,6 +69,7 @@ export interface ConcurrencyManager {
 interface Entry {
   readonly key: Uint8Array
   lock: Lock | undefined
+  waiters: Set<() => void> | undefined
 }
 
 /**
@@ -114,7 +117,7 @@ export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
       const index = lowerBound(key)
       const existing = entries[index]
       assert(existing === undefined || compareBytes(existing.key, key) !== 0, 'memory lock key acquired twice')
-      const entry: Entry = { key, lock: undefined }
+      const entry: Entry = { key, lock: undefined, waiters: undefined }
       entries.splice(index, 0, entry)
       let held = true
       return {
@@ -129,6 +132,7 @@ export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
           const entryIndex = lowerBound(key)
           assert(entries[entryIndex] === entry, 'key missing from the memory lock table')
           entries.splice(entryIndex, 1)
+          if (entry.waiters !== undefined) for (const notify of entry.waiters) notify()
         },
       }
     },
@@ -148,6 +152,14 @@ export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
         if (end.length !== 0 && compareBytes(key, end) >= 0) return
         if (lock !== undefined) check(lock, key)
       }
+    },
+
+    onRelease(key, notify) {
+      const entry = entries[lowerBound(key)]
+      assert(entry !== undefined && compareBytes(entry.key, key) === 0, 'only a locked key can be waited for')
+      entry.waiters ??= new Set()
+      entry.waiters.add(notify)
+      return () => entry.waiters!.delete(notify)
     },
 
     lockedKeyCount: () => entries.length,

@@ -1,4 +1,4 @@
-import { toHex } from '@stratakv/core/internal'
+import { overLimit, toHex } from '@stratakv/core/internal'
 import { StorageError } from './storage-error.ts'
 
 export function rawKeyTooLargeError(keyBytes: number, limitBytes: number): StorageError {
@@ -22,9 +22,12 @@ export function invalidKeyRangesError(): StorageError {
 }
 
 export function responseTooLargeError(limitBytes: number): StorageError {
-  return new StorageError(
-    'STORAGE_RESPONSE_TOO_LARGE',
-    `the response exceeds ${limitBytes} bytes: request fewer keys at a time`,
+  return overLimit(
+    'response-size',
+    new StorageError(
+      'STORAGE_RESPONSE_TOO_LARGE',
+      `the response exceeds ${limitBytes} bytes: request fewer keys at a time`,
+    ),
   )
 }
 

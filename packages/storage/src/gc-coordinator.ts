@@ -39,6 +39,8 @@ export interface GcCoordinatorDeps {
    * locks. It is harmless if two stores briefly coordinate at the same time.
    */
   readonly isGcLeader: () => boolean
+  /** Returns the timestamp of the oldest snapshot that must stay readable, unless TiDB or an application manages GC. */
+  readonly oldestSnapshotTs?: (() => Promise<Timestamp>) | undefined
   /**
    * Commits or rolls back the locks of all transactions that started at or before `safePoint`. Locks of live
    * transactions are skipped.
@@ -175,9 +177,14 @@ export class GcCoordinator {
     const manager = await this.#manager()
     if (manager === 'tidb') return this.#limitTidb(current)
     if (isAdvancedExternally || manager === 'application') return { type: 'external', safePoint: current }
-    const target = safePointAt(await placementDriver.timestamps(1), lifeTimeMs)
-    if (target <= current) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
-    const { resolvedCount, oldestAliveStartTs } = await this.#resolveLocks(target)
+    const expired = safePointAt(await placementDriver.timestamps(1), lifeTimeMs)
+    if (expired <= current) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
+    const { resolvedCount, oldestAliveStartTs } = await this.#resolveLocks(expired)
+    const target = belowTransaction(expired, await this.#deps.oldestSnapshotTs?.())
+    if (target <= current) {
+      this.#heldBackMs = 0
+      return { type: 'blocked', safePoint: current, blockedBy: 'gc.snapshot-idle-timeout' }
+    }
     const candidate: bigint = belowTransaction(target, oldestAliveStartTs)
     if (candidate <= current) this.#heldBackMs = physicalMs(target) - physicalMs(current)
     if (candidate <= current)
@@ -310,6 +317,8 @@ export class GcCoordinator {
         'an application manages the GC safe point: `stratakv pd resume-gc` resumes built-in GC',
         safePointFields,
       )
+    } else if (outcome.blockedBy === 'gc.snapshot-idle-timeout') {
+      logger.info('GC keeps the snapshots of TiKV clients: see gc.snapshot-idle-timeout', safePointFields)
     } else if (outcome.blockedBy !== 'gc.life-time') {
       logger.warn('GC safe point is blocked', { ...safePointFields, blockedBy: outcome.blockedBy })
     }

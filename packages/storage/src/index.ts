@@ -23,6 +23,7 @@ export type {
   PessimisticLockOptions,
   PessimisticLockRequest,
 } from './commands/pessimistic-lock.ts'
+export { KeysAreLockedError } from './commands/pessimistic-lock.ts'
 export { type Mutation, type PrewriteRequest, type PrewriteResponse, prewriteCommand } from './commands/prewrite.ts'
 export {
   type ResolveLockLiteRequest,
@@ -72,6 +73,7 @@ export {
 } from './gc/gc-worker.ts'
 export { collectGarbageMethod, reclaimSpaceMethod } from './gc/reclaim-methods.ts'
 export { SafePointGuard, type SafePointGuardDeps } from './gc/safe-point-guard.ts'
+export { SnapshotTracker } from './gc/snapshot-tracker.ts'
 export { type TtlCheckEvent, TtlChecker, type TtlCheckerDeps } from './gc/ttl-checker.ts'
 export {
   GcCoordinator,

@@ -9,13 +9,13 @@ import {
   type PairBatch,
   packPairs,
   type RangeScan,
-  ServerIsBusyError,
   type Timestamp,
 } from '@stratakv/core'
 import { type ByteQuota, checkArgument, is } from '@stratakv/core/internal'
 import { batchGet, MvccError, openScanner, type ReadView, type Scanner } from '@stratakv/mvcc'
 import { responseTooLargeError } from './errors.ts'
 import type { ReadContext } from './request.ts'
+import { maxEncodableBytes, QuotaExhaustedError, tryGrow } from './response-budget.ts'
 import type { TimeSlice } from './time-slice.ts'
 
 /** A transactional read of several key ranges of one region, from one snapshot. */
@@ -33,8 +33,6 @@ export interface EncodedRange extends KeyRange {
   readonly raw: KeyRange
 }
 
-/** A protobuf message is limited to 512 MiB. */
-const maxChargedBytes = MiB(480)
 /** Smaller reads are never rejected, so that large ones cannot starve them. */
 const smallReadBytes = MiB(1)
 
@@ -108,13 +106,10 @@ export class SnapshotRangeScan implements RangeScan {
   charge(bytes: number): void {
     const quota = this.#quota
     const total = this.#chargedBytes + bytes
-    if (total > maxChargedBytes) throw responseTooLargeError(maxChargedBytes)
-    // The client cannot ask for less than a region, which may be larger than the quota. One read at a time may exceed it.
-    const mayExceed = total <= smallReadBytes || quota.usedBytes - this.#chargedBytes < quota.limitBytes / 2
+    if (total > maxEncodableBytes) throw responseTooLargeError(maxEncodableBytes)
     if (bytes < 0) quota.release(-bytes)
-    else if (mayExceed) quota.acquire(bytes)
-    else if (!quota.tryAcquire(bytes))
-      throw new ServerIsBusyError(`the memory quota for read results (${quota.limitBytes} bytes) is exhausted`)
+    else if (total <= smallReadBytes) quota.acquire(bytes)
+    else if (!tryGrow(quota, this.#chargedBytes, bytes)) throw new QuotaExhaustedError(quota)
     this.#chargedBytes = total
   }
 

@@ -112,7 +112,9 @@ class RawRangeScan {
       if (deletedCount >= minDeletedCount) endRun(storedKey)
       liveKey = storedKey
       deletedCount = 0
-      const pair = { key: apiVersion.decodeRawKey(storedKey), value: keyOnly ? emptyBytes : decoded.value }
+      const key = apiVersion.decodeRawKey(storedKey)
+      // A view of the key would keep the value alive.
+      const pair = keyOnly ? { key: new Uint8Array(key), value: emptyBytes } : { key, value: decoded.value }
       budget.charge(pair.key, pair.value)
       return pairs.push(pair) < limit
     }

@@ -45,7 +45,7 @@ import { fillRangeEnds, type RawScanOptions, scanRawRange } from './raw-scan.ts'
 import type { ReadPool } from './read-pool.ts'
 import { checkBoundInRegion, checkKeyInRegion, forEachSequential, readSnapshot } from './region-snapshot.ts'
 import type { RequestContext } from './request.ts'
-import { type ResponseBudget, type ResponseLimits, withResponseBudget } from './response-budget.ts'
+import type { ResponseBudget, ResponseMemory } from './response-budget.ts'
 import { StorageError } from './storage-error.ts'
 import { repeatTimes, startTimeSlice, type TimeSlice } from './time-slice.ts'
 import { unixSeconds } from './unix-seconds.ts'
@@ -62,12 +62,13 @@ export interface RawStoreDeps {
   readonly apiVersion: ApiVersion
   readonly clock: Clock
   readonly readPool: ReadPool
+  readonly responseMemory: ResponseMemory
   readonly checksum: Checksum
   readonly commandCounter: CommandCounter
   readonly guardRangeDeletion?: GuardRangeDeletion | undefined
 }
 
-export interface RawStoreOptions extends ResponseLimits {
+export interface RawStoreOptions {
   /** `storage.max-key-size`. */
   readonly maxKeyBytes: number
   /** How long a read may run before it yields to the event loop. */
@@ -380,7 +381,7 @@ export class RawStore {
     context: RequestContext,
     read: (snapshot: KvSnapshot, budget: ResponseBudget) => MaybePromise<T>,
   ): MaybePromise<T> {
-    return withResponseBudget(this.#options, (budget) =>
+    return this.#deps.responseMemory.run(context, (budget) =>
       readSnapshot(this.#deps, context, (snapshot) => read(snapshot, budget)),
     )
   }

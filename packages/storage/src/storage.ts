@@ -27,6 +27,7 @@ import { CommandScheduler } from './command-scheduler.ts'
 import type { CommandSchedulerDeps } from './command-scheduler-options.ts'
 import {
   errorAfterWait,
+  KeysAreLockedError,
   type LockedKeyResult,
   maxWaitMs,
   type PessimisticLockOptions,
@@ -35,6 +36,7 @@ import {
 } from './commands/pessimistic-lock.ts'
 import { type ConcurrencyManager, createConcurrencyManager } from './concurrency-manager.ts'
 import { executeOptions } from './execution-limits.ts'
+import { resolveExpiredLocks } from './expired-locks.ts'
 import { MaxTsSync } from './max-ts-sync.ts'
 import { withSnapshotMetrics } from './raft-metrics.ts'
 import { type GuardRangeDeletion, RangeDeletes } from './range-deletes.ts'
@@ -56,6 +58,7 @@ import type {
   ScanRequest,
   UnsafeDestroyRangeRequest,
 } from './request.ts'
+import { maxEncodableBytes, ResponseMemory } from './response-budget.ts'
 import type { SlowWriteLog } from './slow-writes.ts'
 import { TxnReads } from './txn-reads.ts'
 
@@ -72,8 +75,8 @@ export interface StorageDeps extends Pick<CommandSchedulerDeps, 'admitReplicatio
    */
   destroyRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void>
   /**
-   * Memory quota for the results of scans and batch gets, at least `maxResultBytes`. While it is exhausted, reads with
-   * large results are rejected with ServerIsBusy. The service that sends the results should charge the same quota until
+   * Memory quota for the results of scans and batch gets. One result at a time may exceed it. While it is exhausted,
+   * reads with large results wait. The service that sends the results should charge the same quota until
    * clients have read them. Default: a 256 MiB quota that is not shared with other components.
    */
   readonly responseQuota?: ByteQuota
@@ -110,8 +113,8 @@ export interface StorageOptions {
   /** `raftstore.raft-entry-max-size`. */
   readonly raftEntryMaxBytes: number
   /**
-   * Maximum size of the result of one scan or batch get: keys, values and 16 bytes per pair. TiKV has no such limit;
-   * gRPC fails to send an oversized result instead.
+   * Maximum size of the result of one scan or batch get: keys, values and 112 bytes per pair. It should cover a region,
+   * because TiKV has no such limit. Building and sending a result takes up to three times as much memory.
    */
   readonly maxResultBytes: number
   /** How long a read may run before it yields to the event loop. TiKV runs reads on worker threads instead. */
@@ -126,8 +129,7 @@ const defaultResponseQuotaBytes = MiB(256)
 
 /**
  * TiKV 6.1's defaults. Rationale for the limits that TiKV does not have: 65,536 commands need about 100 MiB of
- * bookkeeping, which matches the pending write threshold; 64 MiB is six times TiKV's maximum gRPC message size; and 5
- * ms is TiKV's threshold for a light read task.
+ * bookkeeping, which matches the pending write threshold, and 5 ms is TiKV's threshold for a light read task.
  */
 export const defaultStorageOptions: StorageOptions = {
   maxKeyBytes: KiB(8),
@@ -135,7 +137,7 @@ export const defaultStorageOptions: StorageOptions = {
   pendingWriteThresholdBytes: MiB(100),
   maxPendingCommandCount: 65_536,
   raftEntryMaxBytes: MiB(8),
-  maxResultBytes: MiB(64),
+  maxResultBytes: maxEncodableBytes,
   readSliceMs: 5,
   pessimisticLocks: { pipelined: true, inMemory: true, maxWaitMs: 1_000 },
   rawTimestamps: defaultBatchTsoProviderOptions,
@@ -189,8 +191,9 @@ export class Storage {
     this.concurrency = concurrency
     this.replicaReadGuard = replicaReadGuard(concurrency)
     const limits = { ...options, quota: deps.responseQuota ?? new ByteQuota(defaultResponseQuotaBytes) }
+    const responseMemory = new ResponseMemory(deps.clock, limits)
     const readPool = new ReadPool(deps.clock)
-    this.#reads = new TxnReads({ ...deps, concurrency, readPool, commandCounter }, limits)
+    this.#reads = new TxnReads({ ...deps, concurrency, readPool, responseMemory, commandCounter }, limits)
     this.#rangeDeletes = new RangeDeletes({ ...deps, scheduler, commandCounter })
     const { kv, apiVersion } = deps
     const inFlight = new RawWriteTracker(new BatchTsoProvider(deps, options.rawTimestamps))
@@ -203,8 +206,8 @@ export class Storage {
     this.rawWritesInFlight = inFlight
     const { rawVersions: format } = apiVersion
     const writer = format === undefined ? kv : new RawVersionWriter({ kv, format, inFlight, maxTsSync })
-    const rawDeps = { ...deps, apiVersion, scheduler, writer, readPool, commandCounter }
-    this.raw = new RawStore(rawDeps, { ...limits, maxKeyBytes: options.maxKeyBytes })
+    const rawDeps = { ...deps, apiVersion, scheduler, writer, readPool, responseMemory, commandCounter }
+    this.raw = new RawStore(rawDeps, limits)
   }
 
   /**
@@ -325,7 +328,15 @@ export class Storage {
    * version, MvccDeadlockError, PessimisticLockRolledBackError, AlreadyExistError, LockTypeNotMatchError, MvccKeyTooLargeError,
    * InvalidTxnRequestError
    */
-  async lockKeys(request: PessimisticLockRequest): Promise<readonly LockedKeyResult[]> {
+  lockKeys(request: PessimisticLockRequest): Promise<readonly LockedKeyResult[]> {
+    return this.#lockOrWait(request).catch(async (error) => {
+      if (!(error instanceof KeysAreLockedError)) throw error
+      const execute = <R>(command: WriteCommand<R>) => this.execute(command, request.context)
+      throw await resolveExpiredLocks({ concurrency: this.concurrency, execute }, request, error)
+    })
+  }
+
+  async #lockOrWait(request: PessimisticLockRequest): Promise<readonly LockedKeyResult[]> {
     const { clock } = this.#deps
     const options = { ...this.#pessimisticLocks }
     const context = Object.assign({ keysToCheck: request.keys.map(({ key }) => key) }, request.context)

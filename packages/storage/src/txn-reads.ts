@@ -13,10 +13,9 @@ import {
   type ReplicaRead,
   type Timestamp,
 } from '@stratakv/core'
-import { withFinally } from '@stratakv/core/internal'
+import { type ByteQuota, withFinally } from '@stratakv/core/internal'
 import {
   batchGet,
-  checkMemoryLockConflict,
   decodeKey,
   encodeKey,
   encodeKeys,
@@ -25,7 +24,6 @@ import {
   type KeyHistory,
   KeyIsLockedError,
   keyHistory,
-  type Lock,
   type LockInfo,
   lockInfo,
   MvccError,
@@ -38,6 +36,7 @@ import {
 import type { CommandCounter } from './command-counter.ts'
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 import { invalidRequestRangeError } from './errors.ts'
+import { awaitMemoryLocks } from './memory-lock-wait.ts'
 import { type RangeScanRequest, SnapshotRangeScan } from './range-scan.ts'
 import type { ReadPool } from './read-pool.ts'
 import { checkKeyInRegion, readSnapshot } from './region-snapshot.ts'
@@ -52,7 +51,7 @@ import type {
   ScanLockRequest,
   ScanRequest,
 } from './request.ts'
-import { type ResponseBudget, type ResponseLimits, withResponseBudget } from './response-budget.ts'
+import type { ResponseBudget, ResponseMemory } from './response-budget.ts'
 import { repeat, startTimeSlice, type TimeSlice } from './time-slice.ts'
 
 export interface TxnReadsDeps {
@@ -60,12 +59,15 @@ export interface TxnReadsDeps {
   readonly apiVersion: ApiVersion
   readonly clock: Clock
   readonly readPool: ReadPool
+  readonly responseMemory: ResponseMemory
   readonly concurrency: ConcurrencyManager
   readonly commandCounter: CommandCounter
   readonly checkSafePoint?: ((readTs: Timestamp) => void) | undefined
 }
 
-export interface TxnReadsOptions extends ResponseLimits {
+export interface TxnReadsOptions {
+  /** The memory quota of range scans. */
+  readonly quota: ByteQuota
   readonly readSliceMs: number
 }
 
@@ -77,7 +79,7 @@ const scanPageEntryCount = 256
 const rangeScanSliceMs = 0.5
 
 /**
- * Transactional reads. Each raises `max_ts`, checks the memory locks, takes its snapshot and reads. The order matters:
+ * Transactional reads. Each raises `max_ts`, waits for conflicting memory locks, takes its snapshot and reads. The order matters:
  * see ConcurrencyManager.
  */
 export class TxnReads {
@@ -94,7 +96,9 @@ export class TxnReads {
     const encodedKey = encodeKey(key)
     const view = readView(version, context)
     this.#deps.concurrency.updateMaxTs(version)
-    this.#checkMemoryLock(encodedKey, view)
+    const unlocked = awaitMemoryLocks(this.#deps, context, view, (check) =>
+      this.#deps.concurrency.checkKey(encodedKey, check),
+    )
     const replicaRead = needsReplicaReadCheck(context)
       ? { readTs: version, ranges: [singleKeyRange(encodedKey)] }
       : undefined
@@ -103,7 +107,7 @@ export class TxnReads {
       this.#deps.checkSafePoint?.(version)
       return pointGet(snapshot, encodedKey, view)
     }
-    return readSnapshot(this.#deps, context, read, replicaRead)
+    return chain(unlocked, () => readSnapshot(this.#deps, context, read, replicaRead))
   }
 
   batchGet({ context, keys, version }: BatchGetRequest): MaybePromise<readonly KvPair[]> {
@@ -111,7 +115,9 @@ export class TxnReads {
     const encodedKeys = encodeKeys(keys)
     const view = readView(version, context)
     this.#deps.concurrency.updateMaxTs(version)
-    for (const key of encodedKeys) this.#checkMemoryLock(key, view)
+    const unlocked = awaitMemoryLocks(this.#deps, context, view, (check) => {
+      for (const key of encodedKeys) this.#deps.concurrency.checkKey(key, check)
+    })
     const slice = this.#startTimeSlice('batch_get', context)
     const replicaRead = needsReplicaReadCheck(context)
       ? { readTs: version, ranges: encodedKeys.map(singleKeyRange) }
@@ -137,7 +143,7 @@ export class TxnReads {
       )
       return chain(done, () => pairs)
     }
-    return this.#readWithBudget(context, read, replicaRead)
+    return chain(unlocked, () => this.#readWithBudget(context, read, replicaRead))
   }
 
   scan(request: ScanRequest): MaybePromise<readonly KvPair[]> {
@@ -150,7 +156,9 @@ export class TxnReads {
     apiVersion.checkRanges(context.apiVersion ?? 0, 'txn', 'scan', [range])
     const view = readView(version, context)
     concurrency.updateMaxTs(version)
-    concurrency.checkRange(range.start, range.end, memoryLockCheck(view))
+    const unlocked = awaitMemoryLocks(this.#deps, context, view, (check) =>
+      concurrency.checkRange(range.start, range.end, check),
+    )
     const replicaRead = needsReplicaReadCheck(context) ? { readTs: version, ranges: [range] } : undefined
     const read = (snapshot: KvSnapshot, budget: ResponseBudget) => {
       checkRangeInRegion(requested, snapshot)
@@ -158,7 +166,7 @@ export class TxnReads {
       if (request.limit <= 0 || isEmptyRange(range)) return []
       return this.#scanPages(snapshot, range, view, request, budget)
     }
-    return this.#readWithBudget(context, read, replicaRead)
+    return chain(unlocked, () => this.#readWithBudget(context, read, replicaRead))
   }
 
   async scanRanges<T>(request: RangeScanRequest, consume: (scan: RangeScan) => MaybePromise<T>): Promise<T> {
@@ -168,8 +176,10 @@ export class TxnReads {
     apiVersion.checkRanges(context.apiVersion ?? 0, 'txn', 'scan', ranges)
     const view = readView(version, context)
     concurrency.updateMaxTs(version)
-    const checkLock = memoryLockCheck(view)
-    for (const { start, end } of ranges) concurrency.checkRange(start, end, checkLock)
+    const unlocked = awaitMemoryLocks(this.#deps, context, view, (check) => {
+      for (const { start, end } of ranges) concurrency.checkRange(start, end, check)
+    })
+    if (unlocked !== undefined) await unlocked
     const slice = startTimeSlice('scan', context, this.#deps, rangeScanSliceMs)
     const read = async (snapshot: KvSnapshot) => {
       for (const range of ranges) checkRangeInRegion(range, snapshot)
@@ -207,8 +217,8 @@ export class TxnReads {
     })
     if (isEmptyRange(range)) return []
     const slice = this.#startTimeSlice('scan_lock', context)
-    const found: LockInfo[] = []
     return this.#readWithBudget(context, (snapshot, budget) => {
+      const found: LockInfo[] = []
       let start = range.start
       const done = repeat(slice, () => {
         const pageLimit = limit === 0 ? pageEntryCount : Math.min(pageEntryCount, limit - found.length)
@@ -261,7 +271,7 @@ export class TxnReads {
     read: (snapshot: KvSnapshot, budget: ResponseBudget) => MaybePromise<T>,
     replicaRead?: ReplicaRead,
   ): MaybePromise<T> {
-    return withResponseBudget(this.#options, (budget) =>
+    return this.#deps.responseMemory.run(context, (budget) =>
       readSnapshot(this.#deps, context, (snapshot) => read(snapshot, budget), replicaRead),
     )
   }
@@ -315,10 +325,6 @@ export class TxnReads {
   #countAndCheckKeys(command: string, context: RequestContext, keys: readonly Uint8Array[]): void {
     this.#deps.commandCounter(command)
     this.#deps.apiVersion.checkKeys(context.apiVersion ?? 0, 'txn', command, keys)
-  }
-
-  #checkMemoryLock(key: Uint8Array, view: ReadView): void {
-    this.#deps.concurrency.checkKey(key, memoryLockCheck(view))
   }
 
   #startTimeSlice(command: string, context: RequestContext): TimeSlice {
@@ -386,17 +392,6 @@ function readView(readTs: Timestamp, { isolation = 'si', resolvedLocks, committe
     isolation,
     resolvedLocks: resolvedLocks?.length ? new Set(resolvedLocks) : undefined,
     committedLocks: committedLocks?.length ? new Set(committedLocks) : undefined,
-  }
-}
-
-/**
- * Creates a check that makes a memory lock block a read just like a persisted one. A lock in `committedLocks` also
- * blocks, because its value is not persisted yet and cannot be read.
- */
-function memoryLockCheck(view: ReadView): (lock: Lock, key: Uint8Array) => void {
-  return (lock, key) => {
-    const conflict = checkMemoryLockConflict(key, lock, { ...view, committedLocks: undefined })
-    if (conflict instanceof MvccError) throw conflict
   }
 }
 

@@ -1,4 +1,5 @@
 import {
+  composeTimestamp,
   EpochNotMatchError,
   type MemoryLocks,
   type Modify,
@@ -388,4 +389,39 @@ it('writes only the required changes', async () => {
   await prewrite(5n, 'a')
   const changed = (changes: readonly Modify[]) => changes.map(({ type, cf }) => `${type} ${cf}`)
   expect(kv.writes.map(changed)).toEqual([['put lock']])
+})
+
+it('a blocked lock request also reports the expired locks of other transactions, with and without a wait', async () => {
+  const at = (ms: number) => composeTimestamp(ms, 0)
+  storage.concurrency.maxTsBound.updateIssued(at(10_000))
+  await lock(at(1), 'abc')
+  await lock(at(2), 'd')
+  await prewrite(at(2), 'd')
+  await lock(at(9000), 'e')
+  await lock(at(3), 'f')
+
+  for (const waitTimeoutMs of [-1, 100]) {
+    const failure = lock(at(3), 'abcdefg', { waitTimeoutMs }).catch((error) => error)
+    await flushPromises()
+    await clock.advance(100)
+    const { lockInfo, expiredLocks } = await failure
+    expect([lockInfo, ...expiredLocks].map(({ key }) => text(key))).toEqual([...'abcd'])
+  }
+})
+
+it.each([
+  { owner: 'dead', primary: 'a', ttlMs: 3000, reportedCount: 0, remainingCount: 0 },
+  { owner: 'alive', primary: 'a', ttlMs: 60_000, reportedCount: 0, remainingCount: 20 },
+  { owner: 'decided in another region', primary: 'z', ttlMs: 3000, reportedCount: 19, remainingCount: 20 },
+])('many expired locks of a transaction that is $owner', async ({ primary, ttlMs, reportedCount, remainingCount }) => {
+  storage = storageOn([{ ...wholeRegion, endKey: encodeKey(bytes('y')) }]).storage
+  const [startTs, now] = [composeTimestamp(1, 0), composeTimestamp(10_000, 0)]
+  storage.concurrency.maxTsBound.updateIssued(now)
+  const names = 'abcdefghijklmnopqrst'
+  await lock(startTs, 'a', { primary: bytes(primary), lockTtlMs: ttlMs })
+  await lock(startTs, names.slice(1), { primary: bytes(primary) })
+
+  const error = await lock(now, names, { waitTimeoutMs: -1 }).catch((error) => error)
+  expect(error.expiredLocks).toHaveLength(reportedCount)
+  expect(await locked()).toHaveLength(remainingCount)
 })

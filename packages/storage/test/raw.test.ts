@@ -150,7 +150,7 @@ describe('a raw scan', () => {
   })
 
   it('is rejected, not truncated, if the response gets too large', async () => {
-    const { storage, kv } = storageOn([wholeRegion], { maxResultBytes: 50 })
+    const { storage, kv } = storageOn([wholeRegion], { maxResultBytes: 300 })
     await filled(storage.raw, 'abcde')
     expect(await scan(storage.raw, 'a', '', { limit: 2 })).toHaveLength(2)
     expect(() => storage.raw.scan({ context, startKey: bytes('a'), endKey: emptyBytes, limit: 3 })).toThrow(

@@ -27,7 +27,7 @@ describe('a small request', () => {
   })
 
   it('that lists a key with a large lock many times gets a bounded response', async () => {
-    const { storage } = storageOn()
+    const { storage } = storageOn(undefined, { maxResultBytes: MiB(64) })
     await storage.execute(prewrite(5n, 1, { asyncCommitSecondaries: times(256, new Uint8Array(KiB(4))) }))
     const keys = times(100, key)
     await expect(async () => storage.batchGet({ context, keys, version: 9n })).rejects.toHaveProperty(

@@ -1,59 +1,66 @@
-import { KiB, ServerIsBusyError } from '@stratakv/core'
+import { KiB, ServerIsBusyError, sleep } from '@stratakv/core'
 import { ByteQuota } from '@stratakv/core/internal'
+import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { type ResponseBudget, withResponseBudget } from '../src/response-budget.ts'
+import { type ResponseBudget, ResponseMemory } from '../src/response-budget.ts'
 
 const key = new Uint8Array(4)
-/** Two such values are more than a small result, which is never rejected. */
+/** Two such values are more than a small result, which never waits. */
 const value = new Uint8Array(KiB(40))
-const pairBytes = key.length + value.length + 16
+const pairBytes = key.length + value.length + 112
 
-describe('the reply budget', () => {
-  it('is released when a list is returned, synchronously or not, and when a read fails', async () => {
-    const quota = new ByteQuota(KiB(100))
-    const limits = { maxResultBytes: KiB(100), quota }
-    withResponseBudget(limits, (budget) => budget.charge(key, value))
-    expect(quota.usedBytes).toBe(0)
-    let finish = () => {}
-    const later = withResponseBudget(limits, (budget) => {
-      budget.charge(key, value)
-      return new Promise<void>((resolve) => {
-        finish = resolve
-      })
-    })
-    expect(quota.usedBytes).toBe(pairBytes)
-    finish()
-    await later
-    expect(quota.usedBytes).toBe(0)
-    const failing = (budget: ResponseBudget) => {
-      budget.charge(key, value)
-      throw new Error('the disk')
-    }
-    expect(() => withResponseBudget(limits, failing)).toThrow('the disk')
-    await expect(withResponseBudget(limits, async (budget) => failing(budget))).rejects.toThrow('the disk')
+/** The quota has room for 10 pairs, and one result may have 20. */
+function open() {
+  const [clock, quota] = [simulatedClock(), new ByteQuota(10 * pairBytes)]
+  const memory = new ResponseMemory(clock, { maxResultBytes: 20 * pairBytes, quota })
+  const pass = async (ms: number) => {
+    for (let passed = 0; passed < ms; passed += 10) await flushPromises().then(() => clock.advance(10))
+  }
+  return { clock, quota, memory, pass }
+}
+
+const readPairs = (count: number) => (budget: ResponseBudget) => {
+  for (let index = 0; index < count; index++) budget.charge(key, value)
+  return count
+}
+
+describe('the memory of a result', () => {
+  it('may exceed the quota up to its own limit, and is released whether the read succeeds or fails', async () => {
+    const { memory, quota } = open()
+    expect(memory.run({}, readPairs(20))).toBe(20)
+    expect(() => memory.run({}, readPairs(21))).toThrow(expect.objectContaining({ code: 'STORAGE_RESPONSE_TOO_LARGE' }))
+    await expect(memory.run({}, async (budget) => readPairs(21)(budget))).rejects.toThrow('exceeds')
     expect(quota.usedBytes).toBe(0)
   })
 
-  it('rejects a list that is too large or exceeds the shared quota', () => {
-    const quota = new ByteQuota(pairBytes * 3)
-    const limits = { maxResultBytes: pairBytes * 2, quota }
-    expect(() =>
-      withResponseBudget(limits, (budget) => {
-        for (let count = 0; count < 3; count++) budget.charge(key, value)
-      }),
-    ).toThrow(expect.objectContaining({ code: 'STORAGE_RESPONSE_TOO_LARGE' }))
-    withResponseBudget(limits, (first) => {
-      first.charge(key, value)
-      first.charge(key, value)
-      expect(() =>
-        withResponseBudget(limits, (second) => {
-          second.charge(key, value)
-          second.charge(key, value)
-        }),
-      ).toThrow(ServerIsBusyError)
-      // The rejected result has released its quota. A small result is never rejected anyway.
-      withResponseBudget(limits, (third) => third.charge(key, value))
-    })
+  it('is given to concurrent large reads in turn', async () => {
+    const { memory, quota, clock, pass } = open()
+    let peakBytes = 0
+    const read = async (budget: ResponseBudget) => {
+      for (let count = 0; count < 20; count++) {
+        budget.charge(key, value)
+        peakBytes = Math.max(peakBytes, quota.usedBytes)
+        await sleep(clock, 10)
+      }
+    }
+    const reads = Promise.all(Array.from({ length: 8 }, () => memory.run({}, read)))
+    await pass(3000)
+    await reads
+    expect(peakBytes).toBeLessThanOrEqual(25 * pairBytes)
     expect(quota.usedBytes).toBe(0)
+  })
+
+  it('is waited for until the deadline while responses are unread, except by small reads', async () => {
+    const { memory, quota, pass } = open()
+    quota.acquire(quota.limitBytes)
+    expect(memory.run({}, readPairs(1))).toBe(1)
+    const expired = expect(memory.run({ maxExecutionDurationMs: 50 }, readPairs(2))).rejects.toThrow(ServerIsBusyError)
+    const patient = memory.run({}, readPairs(2))
+    await pass(100)
+    await expired
+
+    quota.release(quota.limitBytes)
+    await pass(100)
+    expect(await patient).toBe(2)
   })
 })

@@ -93,19 +93,17 @@ describe('a transactional get', () => {
   })
 })
 
-function errorOf(run: () => unknown): unknown {
-  try {
-    return run()
-  } catch (error) {
-    return error
-  }
-}
-
 describe('reads and memory locks', () => {
   function guard(key: string, startTs: Timestamp, kind: LockKind = 'put') {
     const held = fixture.storage.concurrency.lockKey(encodeKey(bytes(key)))
     held.setLock(createLock({ kind, primary: bytes(key), startTs, ttlMs: 3000, minCommitTs: startTs + 1n }))
     return held
+  }
+
+  async function errorAfterWait(read: unknown): Promise<unknown> {
+    const error = Promise.resolve(read).catch((error) => error)
+    await fixture.clock.advance(500)
+    return error
   }
 
   it('max_ts is raised before the lock check, but not to maxTimestamp', async () => {
@@ -115,23 +113,46 @@ describe('reads and memory locks', () => {
     await get('k', maxTimestamp)
     expect(storage.concurrency.maxTs()).toBe(40n)
     const held = guard('k', 45n)
-    expect(() => get('k', 50n)).toThrow(KeyIsLockedError)
+    const read = get('k', 50n)
     expect(storage.concurrency.maxTs()).toBe(50n)
     held.release()
+    await read
     await scan({ version: 60n })
     await storage.batchGet({ context, keys: [], version: 70n })
     await storage.scanLock({ context, maxVersion: 80n, startKey: emptyBytes, endKey: emptyBytes, limit: 0 })
     expect(storage.concurrency.maxTs()).toBe(80n)
   })
 
-  it('locks are checked for a follower read as for a local one', () => {
+  it('a read waits for the commits in flight and sees them, but does not wait for later ones', async () => {
+    const held = [guard('a', 45n), guard('k', 45n)]
+    const batch = fixture.storage.batchGet({ context, keys: ['k', 'a', 'k'].map(bytes), version: 50n })
+    const reads = Promise.all([get('k', 50n), get('k', maxTimestamp), scan(), Promise.resolve(batch).then(format)])
+    await write('a=1', 45n, 46n)
+    held[0]!.release()
+    await flushPromises()
+    await write('k=2', 45n, 46n)
+    held[1]!.release()
+    guard('k', 200n)
+    expect(await reads).toEqual([bytes('2'), bytes('2'), ['a=1', 'k=2'], ['k=2', 'a=1', 'k=2']])
+  })
+
+  it('a read gets the lock of a commit that does not finish', async () => {
+    const [first] = [guard('a', 44n), guard('k', 45n)]
+    const failure = expect(scan()).rejects.toMatchObject({ lockInfo: { startTs: 45n } })
+    first.release()
+    await fixture.clock.advance(500)
+    await failure
+    expect(fixture.kv.openSnapshotCount()).toBe(0)
+  })
+
+  it('locks are checked for a follower read as for a local one', async () => {
     const { concurrency, replicaReadGuard } = fixture.storage
     const ranges = [{ start: encodeKey(bytes('j')), end: encodeKey(bytes('l')) }]
     const held = guard('k', 45n)
     expect(replicaReadGuard.check({ readTs: 44n, ranges })).toBeUndefined()
     const rejection = replicaReadGuard.check({ readTs: 50n, ranges })
     expect(concurrency.maxTs()).toBe(50n)
-    expect(replicaReadGuard.toError(rejection!)).toEqual(errorOf(() => get('k', 50n)))
+    expect(replicaReadGuard.toError(rejection!)).toEqual(await errorAfterWait(get('k', 50n)))
     held.release()
     expect(replicaReadGuard.check({ readTs: 50n, ranges })).toBeUndefined()
     expect(replicaReadGuard.toError(Uint8Array.of(1))).toBeInstanceOf(Error)
@@ -164,12 +185,14 @@ describe('reads and memory locks', () => {
     kv.snapshot = () => {
       throw new Error('unexpected snapshot')
     }
-    expect(() => get('k', 30n)).toThrow(KeyIsLockedError)
-    const keys = ['a', 'k'].map(bytes)
-    expect(() => storage.batchGet({ context, keys, version: 30n })).toThrow(KeyIsLockedError)
-    await expect(scan({ version: 30n })).rejects.toThrow(KeyIsLockedError)
-    await expect(scan({ version: 30n, from: 'z', to: 'b', reverse: true })).rejects.toThrow(KeyIsLockedError)
-    expect(() => get('k', 30n, { committedLocks: [20n] })).toThrow(KeyIsLockedError)
+    for (const read of [
+      () => get('k', 30n),
+      () => storage.batchGet({ context, keys: ['a', 'k'].map(bytes), version: 30n }),
+      () => scan({ version: 30n }),
+      () => scan({ version: 30n, from: 'z', to: 'b', reverse: true }),
+      () => get('k', 30n, { committedLocks: [20n] }),
+    ])
+      expect(await errorAfterWait(read())).toBeInstanceOf(KeyIsLockedError)
     expect(() => get('k', 30n, { isolation: 'rc' })).toThrow('unexpected snapshot')
     expect(() => get('k', 15n)).toThrow('unexpected snapshot')
     expect(() => get('k', 30n, { resolvedLocks: [20n] })).toThrow('unexpected snapshot')
@@ -208,9 +231,10 @@ describe('reads and memory locks', () => {
     }
     const running = storage.execute(prewriteCommand(request))
     await flushPromises()
-    expect(() => get('k', 60n)).toThrow(KeyIsLockedError)
+    const waiting = get('k', 60n)
     expect(get('k', 50n)).toBe(undefined)
     release()
+    await expect(waiting).rejects.toThrow(KeyIsLockedError)
     expect((await running).minCommitTs).toBe(51n)
     expect(storage.concurrency.lockedKeyCount()).toBe(0)
     expect(() => get('k', 60n)).toThrow(KeyIsLockedError)
@@ -273,7 +297,7 @@ describe('a transactional scan', () => {
   })
 
   it('is rejected if the response gets too large', async () => {
-    fixture = storageOn([wholeRegion], { maxResultBytes: 40 })
+    fixture = storageOn([wholeRegion], { maxResultBytes: 300 })
     await write('a=1 b=2 c=3', 10n, 11n)
     expect(await scan({ limit: 2 })).toHaveLength(2)
     await expect(scan()).rejects.toHaveProperty('code', 'STORAGE_RESPONSE_TOO_LARGE')

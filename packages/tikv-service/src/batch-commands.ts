@@ -10,7 +10,7 @@ import {
   rpcStatus,
   type StreamHandler,
 } from '@stratakv/core'
-import { errorMessage, queueMicrotask } from '@stratakv/core/internal'
+import { errorMessage, overLimit, queueMicrotask } from '@stratakv/core/internal'
 import type { KvPair } from '@stratakv/proto/kvrpcpb'
 import {
   type BatchCommandsRequest,
@@ -140,7 +140,7 @@ class BatchSession {
     }
     if (requests.length > maxCommandsPerMessage) {
       const detail = `the message has ${requests.length} commands; send at most ${maxCommandsPerMessage} per message`
-      this.#fail(new RpcStatusError(rpcStatus.resourceExhausted, detail))
+      this.#fail(overLimit('request-size', new RpcStatusError(rpcStatus.resourceExhausted, detail)))
       return
     }
     const retained = new RetainedMessage(this.#stream.retainMessage?.())

@@ -12,7 +12,7 @@ import {
   StrataError,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
-import { errorMessage, withCatch } from '@stratakv/core/internal'
+import { errorMessage, exceededLimit, withCatch } from '@stratakv/core/internal'
 import { DefaultNotFoundError, MvccCorruptionError } from '@stratakv/mvcc'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { regionErrorToMessage } from './region-error-message.ts'
@@ -44,22 +44,23 @@ export function stringErrorResponses<Res extends { regionError: errorpb.Error | 
  */
 export type RunCommand = <Res>(errorResponses: ErrorResponses<Res>, run: () => MaybePromise<Res>) => MaybePromise<Res>
 
-/** Reports an internal error, such as data corruption, for logging. The client is sent an error as well. */
-export type InternalErrorHandler = (error: unknown) => void
+/** Reports an internal error, such as data corruption, or an exceeded limit. The client is sent an error as well. */
+export type ErrorReporter = (error: unknown) => void
 
-export function createCommandRunner(onInternalError: InternalErrorHandler): RunCommand {
+export function createCommandRunner(reportError: ErrorReporter): RunCommand {
   return <Res>(errorResponses: ErrorResponses<Res>, run: () => MaybePromise<Res>) => {
     const onError = (error: unknown): Res => {
+      if (exceededLimit(error) !== undefined) reportError(error)
       if (error instanceof RegionError) return errorResponses.region(regionErrorToMessage(error))
       // client-go matches this message and retries later or on another store.
       if (error instanceof ClosedError)
         return errorResponses.region(errorpb.Error.create({ message: 'TiKV is Closing' }))
       if (error instanceof RpcStatusError) throw error
       if (error instanceof WriteOutcomeUnknownError) {
-        if (error.cause !== undefined && isInternalError(error.cause)) onInternalError(error.cause)
+        if (error.cause !== undefined && isInternalError(error.cause)) reportError(error.cause)
         throw undeterminedStatus(error)
       }
-      if (isInternalError(error)) onInternalError(error)
+      if (isInternalError(error)) reportError(error)
       // A disk error is unrelated to the key, so it fails the call instead of becoming a key error.
       if (error instanceof FileIoError) throw new RpcStatusError(rpcStatus.unknown, error.message, { cause: error })
       return errorResponses.command(error)

@@ -5,7 +5,7 @@ import { type RequestOf, type ResponseOf, tikvMethods } from '@stratakv/proto'
 import * as coprocessor from '@stratakv/proto/coprocessor'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { Command } from './commands.ts'
-import { createCommandRunner, type ErrorResponses, type InternalErrorHandler } from './error-mapping.ts'
+import { createCommandRunner, type ErrorReporter, type ErrorResponses } from './error-mapping.ts'
 import { keyErrorToMessage, lockInfoToMessage } from './key-error-message.ts'
 
 interface OptionalCommand<Res> {
@@ -83,9 +83,9 @@ export function unsupportedResponse(name: OptionalCommandName): unknown {
 export function withErrorResponses(
   name: OptionalCommandName,
   handle: Command<never, unknown>,
-  onInternalError: InternalErrorHandler,
+  reportError: ErrorReporter,
 ): Command<never, unknown> {
-  const run = createCommandRunner(onInternalError)
+  const run = createCommandRunner(reportError)
   const { fail } = optionalCommands[name]
   const responses: ErrorResponses<unknown> = {
     region(regionError) {

@@ -1,13 +1,9 @@
 import { chain, type MaybePromise } from '@stratakv/core'
-import type * as errorpb from '@stratakv/proto/errorpb'
+import { errorMessage, exceededLimit } from '@stratakv/core/internal'
+import * as errorpb from '@stratakv/proto/errorpb'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { RawPair, RawStore } from '@stratakv/storage'
-import {
-  createCommandRunner,
-  type ErrorResponses,
-  type InternalErrorHandler,
-  stringErrorResponses,
-} from './error-mapping.ts'
+import { createCommandRunner, type ErrorReporter, type ErrorResponses, stringErrorResponses } from './error-mapping.ts'
 import { keyErrorToMessage } from './key-error-message.ts'
 import { rawReadContext, requestContext } from './request-context.ts'
 import { unsupportedFieldError } from './unsupported-field.ts'
@@ -19,7 +15,13 @@ function pairErrorResponses<Res extends { regionError: errorpb.Error | undefined
 ): ErrorResponses<Res> {
   return {
     region: (regionError) => ({ ...empty(), regionError }),
-    command: (error) => ({ ...empty(), [listField]: [kvrpcpb.KvPair.create({ error: keyErrorToMessage(error) })] }),
+    command(error) {
+      if (exceededLimit(error) !== 'response-size')
+        return { ...empty(), [listField]: [kvrpcpb.KvPair.create({ error: keyErrorToMessage(error) })] }
+      // client-go would take that pair for the region's only key. This is the region error that clients do not retry.
+      const raftEntryTooLarge = errorpb.RaftEntryTooLarge.create()
+      return { ...empty(), regionError: errorpb.Error.create({ message: errorMessage(error), raftEntryTooLarge }) }
+    },
   }
 }
 
@@ -41,8 +43,8 @@ function pairsToMessages(pairs: readonly RawPair[]): kvrpcpb.KvPair[] {
 }
 
 /** Creates the handlers of the raw commands of tikvpb.Tikv. Each maps a request message to a response message. */
-export function createRawCommands(raw: RawStore, onInternalError: InternalErrorHandler) {
-  const runCommand = createCommandRunner(onInternalError)
+export function createRawCommands(raw: RawStore, reportError: ErrorReporter) {
+  const runCommand = createCommandRunner(reportError)
   return {
     rawGet: (request: kvrpcpb.RawGetRequest): MaybePromise<kvrpcpb.RawGetResponse> =>
       runCommand(getErrors, () =>

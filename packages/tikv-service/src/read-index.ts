@@ -3,7 +3,7 @@ import { errorMessage } from '@stratakv/core/internal'
 import { encodeKey, KeyIsLockedError } from '@stratakv/mvcc'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { type ReadIndexRequest, ReadIndexResponse } from '@stratakv/proto/kvrpcpb'
-import { createCommandRunner, type ErrorResponses, type InternalErrorHandler } from './error-mapping.ts'
+import { createCommandRunner, type ErrorReporter, type ErrorResponses } from './error-mapping.ts'
 import { lockInfoToMessage } from './key-error-message.ts'
 import { requestContext } from './request-context.ts'
 
@@ -24,8 +24,8 @@ const errorResponses: ErrorResponses<ReadIndexResponse> = {
 }
 
 /** Handles tikvpb.Tikv/ReadIndex. The request contains unencoded user keys. */
-export function readIndexCommand(readIndex: ReadIndex, onInternalError: InternalErrorHandler) {
-  const runCommand = createCommandRunner(onInternalError)
+export function readIndexCommand(readIndex: ReadIndex, reportError: ErrorReporter) {
+  const runCommand = createCommandRunner(reportError)
   return (request: ReadIndexRequest): MaybePromise<ReadIndexResponse> =>
     runCommand(errorResponses, async () => {
       const encodeBound = (key: Uint8Array) => (key.length === 0 ? key : encodeKey(key))

@@ -4,7 +4,7 @@ import { encodeKey } from '@stratakv/mvcc'
 import { regionToMessage } from '@stratakv/proto'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { type SplitRegionRequest, SplitRegionResponse } from '@stratakv/proto/kvrpcpb'
-import { createCommandRunner, type ErrorResponses, type InternalErrorHandler } from './error-mapping.ts'
+import { createCommandRunner, type ErrorReporter, type ErrorResponses } from './error-mapping.ts'
 import { requestContext } from './request-context.ts'
 
 /**
@@ -29,9 +29,9 @@ const errorResponses: ErrorResponses<SplitRegionResponse> = {
 export function splitRegionCommand(
   splitRegion: SplitRegion,
   apiVersion: Pick<ApiVersion, 'encodeRawKey'>,
-  onInternalError: InternalErrorHandler,
+  reportError: ErrorReporter,
 ) {
-  const runCommand = createCommandRunner(onInternalError)
+  const runCommand = createCommandRunner(reportError)
   return (request: SplitRegionRequest): MaybePromise<SplitRegionResponse> =>
     runCommand(errorResponses, async () => {
       const { splitKey, splitKeys, isRawKv } = request

@@ -11,6 +11,7 @@ import {
   type Telemetry,
   unary,
 } from '@stratakv/core'
+import { exceededLimit, limitReporter } from '@stratakv/core/internal'
 import { type CommandName, tikvMethods } from '@stratakv/proto'
 import { batchedName } from '@stratakv/proto/internal'
 import { BatchCommandsEmptyResponse } from '@stratakv/proto/tikvpb'
@@ -110,14 +111,18 @@ export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions):
     }
   }
 
-  const onInternalError = (error: unknown) => logger.error('request failed: internal error', { error: String(error) })
-  const raw = createRawCommands(storage.raw, onInternalError)
-  const txn = createTxnCommands(storage, onInternalError)
+  const reportLimit = limitReporter(deps)
+  const reportError = (error: unknown) =>
+    exceededLimit(error) !== undefined
+      ? reportLimit(error)
+      : logger.error('request failed: internal error', { error: String(error) })
+  const raw = createRawCommands(storage.raw, reportError)
+  const txn = createTxnCommands(storage, reportError)
   const commands = {
     ...txn,
     ...raw,
-    splitRegion: splitRegionCommand(splitRegion, storage.apiVersion, onInternalError),
-    readIndex: readIndexCommand(readIndex, onInternalError),
+    splitRegion: splitRegionCommand(splitRegion, storage.apiVersion, reportError),
+    readIndex: readIndexCommand(readIndex, reportError),
   } satisfies Record<Exclude<CommandName, keyof OptionalCommands>, unknown>
   const batched: Record<string, BatchedCommand> = {
     empty: { run: ({ testId }: { testId: number }) => BatchCommandsEmptyResponse.create({ testId }) },
@@ -132,7 +137,7 @@ export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions):
   for (const name of optionalCommandNames) {
     const handle = deps.optionalCommands?.[name]
     if (handle === undefined) batched[batchedName(name)] = { run: () => unsupportedResponse(name) }
-    else unaryMethods.push(serve(name, withErrorResponses(name, handle, onInternalError)))
+    else unaryMethods.push(serve(name, withErrorResponses(name, handle, reportError)))
   }
   const batchSizeHistogram = (name: string, help: string) => telemetry.histogram({ name, help, buckets: batchBuckets })
   return [

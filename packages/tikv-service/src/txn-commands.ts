@@ -7,6 +7,7 @@ import {
   checkTxnStatusCommand,
   cleanupCommand,
   commitCommand,
+  KeysAreLockedError,
   type KvPair,
   pessimisticRollbackCommand,
   prewriteCommand,
@@ -15,12 +16,7 @@ import {
   type Storage,
   txnHeartbeatCommand,
 } from '@stratakv/storage'
-import {
-  createCommandRunner,
-  type ErrorResponses,
-  type InternalErrorHandler,
-  stringErrorResponses,
-} from './error-mapping.ts'
+import { createCommandRunner, type ErrorReporter, type ErrorResponses, stringErrorResponses } from './error-mapping.ts'
 import { keyErrorToMessage, lockInfoToMessage } from './key-error-message.ts'
 import { mvccInfoToMessage } from './mvcc-info-message.ts'
 import { checkContext, readContext, requestContext } from './request-context.ts'
@@ -82,7 +78,14 @@ const prewriteErrors = keyErrorListResponses(() => kvrpcpb.PrewriteResponse.crea
 const commitErrors = keyErrorResponses(() => kvrpcpb.CommitResponse.create())
 const cleanupErrors = keyErrorResponses(() => kvrpcpb.CleanupResponse.create())
 const batchRollbackErrors = keyErrorResponses(() => kvrpcpb.BatchRollbackResponse.create())
-const pessimisticLockErrors = keyErrorListResponses(() => kvrpcpb.PessimisticLockResponse.create())
+const pessimisticLockErrors: ErrorResponses<kvrpcpb.PessimisticLockResponse> = {
+  region: (regionError) => kvrpcpb.PessimisticLockResponse.create({ regionError }),
+  command(error) {
+    const expired = error instanceof KeysAreLockedError ? error.expiredLocks : []
+    const others = expired.map((lock) => kvrpcpb.KeyError.create({ locked: lockInfoToMessage(lock) }))
+    return kvrpcpb.PessimisticLockResponse.create({ errors: [keyErrorToMessage(error), ...others] })
+  },
+}
 /** With `WakeUpModeForceLock`, clients resolve a lock only if the key's result says that it failed. */
 const forceLockErrors: ErrorResponses<kvrpcpb.PessimisticLockResponse> = {
   region: pessimisticLockErrors.region,
@@ -111,8 +114,8 @@ function pairToMessage(pair: KvPair): kvrpcpb.KvPair {
 /**
  * Creates the handlers of the transactional commands of tikvpb.Tikv. Each maps a request message to a response message.
  */
-export function createTxnCommands(storage: Storage, onInternalError: InternalErrorHandler) {
-  const runCommand = createCommandRunner(onInternalError)
+export function createTxnCommands(storage: Storage, reportError: ErrorReporter) {
+  const runCommand = createCommandRunner(reportError)
   return {
     kvGet: (request: kvrpcpb.GetRequest): MaybePromise<kvrpcpb.GetResponse> =>
       runCommand(getErrors, () =>

@@ -1,19 +1,26 @@
 import {
   emptyBytes,
+  equalBytes,
   type LockWaitResult,
   type MemoryLockEntry,
   type MemoryLocks,
+  MiB,
   type Steps,
   type Timestamp,
+  wait,
 } from '@stratakv/core'
+import { overLimit } from '@stratakv/core/internal'
 import {
   acquirePessimisticLock,
   decodeKey,
   encodeKeys,
   InvalidTxnRequestError,
+  isExpired,
   KeyIsLockedError,
+  type LockInfo,
   type LockReturnMode,
   lockFromMemory,
+  lockInfo,
   MvccDeadlockError,
   type MvccError,
   type MvccReader,
@@ -25,11 +32,14 @@ import {
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import { responseTooLargeError } from '../errors.ts'
 import type { RequestContext } from '../request.ts'
-import { maxCommandResponseBytes } from '../response-budget.ts'
+import { lockInfoBytes, maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
 import { lastOfEachKey } from './duplicate-keys.ts'
 import { checkReferencedKey, checkStoredKey } from './request-checks.ts'
 import { finalResult, txnCommand } from './txn-command.ts'
+
+/** Below client-rust's response limit of 4 MiB, and enough for any batch of client-go. */
+const maxExpiredLockBytes = MiB(1)
 
 /**
  * Where locks are stored and when the client gets its response. In TiKV 6.1, `pipelined` and `inMemory` default to
@@ -134,7 +144,8 @@ function* lockKeys(
     batch = yield* acquireLocks(reader, request, keys, env)
   } catch (error) {
     if (!(error instanceof KeyIsLockedError)) throw error
-    return finalResult([], beginWait(request, options, error, env))
+    const expired = yield* findExpiredLocks(reader, request, keys, error.lockInfo, env)
+    return finalResult([], beginWait(request, options, new KeysAreLockedError(error.lockInfo, expired), env))
   }
   const { locks, results } = batch
   if (env.waiterManager.isIdle !== true)
@@ -152,6 +163,51 @@ function* lockKeys(
   const result = { ...finalResult(txn.changes, locked), addsData: false }
   // As in TiKV, a lock that could not be kept in memory is acknowledged only when it is applied.
   return options.pipelined && !useInMemoryLocks ? { ...result, respondAt: 'proposed' } : result
+}
+
+/** The first lock that a pessimistic lock request has met. */
+export class KeysAreLockedError extends KeyIsLockedError {
+  /** The expired locks on the request's other keys. The client can resolve them all before it retries. */
+  readonly expiredLocks: readonly LockInfo[]
+
+  constructor(first: LockInfo, expiredLocks: readonly LockInfo[]) {
+    super(first)
+    this.expiredLocks = expiredLocks
+  }
+}
+
+/** The time by which locks expire. A client that retries does not always renew its for_update_ts. */
+export function currentTsOf(
+  { forUpdateTs }: PessimisticLockRequest,
+  { concurrency }: Pick<CommandEnv, 'concurrency'>,
+): Timestamp {
+  return maxTimestampOf(forUpdateTs, concurrency.maxTsBound.lastIssuedTs)
+}
+
+/** Finds the locks of other transactions, besides `first`, whose TTL has passed (tikv#16185). */
+function* findExpiredLocks(
+  reader: MvccReader,
+  request: PessimisticLockRequest,
+  keys: readonly Uint8Array[],
+  first: LockInfo,
+  env: CommandEnv,
+): Steps<LockInfo[]> {
+  const now = currentTsOf(request, env)
+  const found: LockInfo[] = []
+  let foundBytes = 0
+  const yielder = new CommandYielder(env.clock)
+
+  for (const key of keys) {
+    if (yielder.isPauseDue()) yield yielder.pause()
+    const lock = yield* wait(reader.loadLock(key))
+    if (lock === undefined || lock.startTs === request.startTs || !isExpired(lock, now)) continue
+    const info = lockInfo(key, lock)
+    if (equalBytes(info.key, first.key)) continue
+    foundBytes += lockInfoBytes(info)
+    if (foundBytes > maxExpiredLockBytes) break
+    found.push(info)
+  }
+  return found
 }
 
 /** The error for a client whose lock wait has ended. No locks were acquired; the client decides whether to retry. */
@@ -176,7 +232,8 @@ function checkRequest(
   keys: readonly Uint8Array[],
   env: CommandEnv,
 ): void {
-  if (startTs === 0n) throw new InvalidTxnRequestError('a pessimistic lock requires a start version')
+  if (startTs === 0n)
+    throw overLimit('timestamp', new InvalidTxnRequestError('a pessimistic lock requires a start version'))
   // Without a primary key, the transaction's status could never be determined.
   if (primary.length === 0) throw new InvalidTxnRequestError('a pessimistic lock requires a primary key')
   if (locksOnlyIfExists && returns !== 'value') {

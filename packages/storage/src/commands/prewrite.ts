@@ -1,4 +1,5 @@
 import { equalBytes, MaxTimestampNotSyncedError, type Steps, type Timestamp, wait } from '@stratakv/core'
+import { overLimit } from '@stratakv/core/internal'
 import {
   AssertionFailedError,
   type AssertionLevel,
@@ -229,7 +230,8 @@ class Prewriter implements TxnConcurrencyControl {
 
   *processWrite(reader: MvccReader): Steps<WriteResult<PrewriteResponse>> {
     // ResolveLock rejects start_ts 0, so the locks could never be removed.
-    if (this.request.startTs === 0n) throw new InvalidTxnRequestError('a prewrite requires a start version')
+    if (this.request.startTs === 0n)
+      throw overLimit('timestamp', new InvalidTxnRequestError('a prewrite requires a start version'))
     for (const { key } of this.mutations) checkStoredKey(key, this.env)
     checkReferencedKey(this.request.primary, this.env)
     for (const key of this.secondaries ?? []) checkReferencedKey(key, this.env)

@@ -1,6 +1,7 @@
 /*
  * Checks of the timestamps and keys that a transactional command stores. docs/request-limits.md lists them by command.
  */
+
 import {
   chain,
   type KvContext,
@@ -10,6 +11,7 @@ import {
   type Modify,
   type Timestamp,
 } from '@stratakv/core'
+import { overLimit } from '@stratakv/core/internal'
 import { encodeKey, InvalidTxnRequestError, type MvccError, MvccKeyTooLargeError, type MvccTxn } from '@stratakv/mvcc'
 import type { CommandEnv } from '../command.ts'
 
@@ -22,7 +24,10 @@ export function checkStoredTimestamp(timestamp: Timestamp, kv: KvContext, env: C
   return chain(env.concurrency.maxTsBound.validate(timestamp), (result) => {
     if (result === 'unconfirmed') throw new MaxTimestampNotSyncedError(kv.regionId)
     if (result === 'future')
-      throw new InvalidTxnRequestError(`timestamp ${timestamp} is in the future: use timestamps that PD has issued`)
+      throw overLimit(
+        'timestamp',
+        new InvalidTxnRequestError(`timestamp ${timestamp} is in the future: use timestamps that PD has issued`),
+      )
   })
 }
 
@@ -46,7 +51,8 @@ export function checkStoredKey(key: Uint8Array, env: CommandEnv): void {
  */
 export function checkReferencedKey(key: Uint8Array, env: CommandEnv): void {
   // Encoding keeps the first byte and adds less than this, so most keys need not be encoded.
-  checkStoredKey(2 * key.length + 9 <= env.maxKeyBytes ? key : encodeKey(key), env)
+  const error = storedKeyError(2 * key.length + 9 <= env.maxKeyBytes ? key : encodeKey(key), env)
+  if (error !== undefined) throw overLimit('referenced-key', error)
 }
 
 /**
@@ -63,7 +69,8 @@ export function isRollbackWithoutLock({ changes }: { readonly changes: readonly 
  */
 export function checkRollbackRecord(txn: MvccTxn, key: Uint8Array, kv: KvContext, env: CommandEnv): MaybePromise<void> {
   if (!isRollbackWithoutLock(txn)) return
-  if (txn.startTs === 0n) throw new InvalidTxnRequestError('a rollback requires a start version')
+  if (txn.startTs === 0n)
+    throw overLimit('timestamp', new InvalidTxnRequestError('a rollback requires a start version'))
   checkStoredKey(key, env)
   return checkStoredTimestamp(txn.startTs, kv, env)
 }

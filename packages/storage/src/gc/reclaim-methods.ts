@@ -14,7 +14,7 @@ const timestampMessage: MessageCodec<Timestamp> = {
   },
 }
 
-/** A StrataKV-specific RPC that calls `GcWorker.collectNow` with the requested safe point. */
+/** A StrataKV-specific RPC that calls `GcWorker.collectNow` with the requested safe point. 0 only tests for support. */
 export const collectGarbageMethod: MethodDefinition<Timestamp, object> = {
   path: '/stratakv.Stores/CollectGarbage',
   kind: 'unary',

@@ -7,6 +7,7 @@ import {
   type Timer,
   type Timestamp,
 } from '@stratakv/core'
+import { overLimit } from '@stratakv/core/internal'
 import { StorageError } from '../storage-error.ts'
 import { maxSafePointAgeMs } from './gc-worker.ts'
 
@@ -62,13 +63,16 @@ export class SafePointGuard {
    */
   check(timestamp: Timestamp): void {
     if (timestamp < this.#safePoint)
-      throw new StorageError(
-        'KV:Storage:BelowSafePoint',
-        `timestamp ${timestamp} is below the GC safe point ${this.#safePoint}: use a newer one, or raise gc.life-time`,
+      throw overLimit(
+        'safe-point',
+        new StorageError(
+          'KV:Storage:BelowSafePoint',
+          `timestamp ${timestamp} is below the GC safe point ${this.#safePoint}: use a newer one, or raise gc.life-time`,
+        ),
       )
     const { clock } = this.#deps
     if (clock.now() >= this.#validUntil && physicalMs(timestamp) < clock.unixMs() - this.#lifeTimeMs()) {
-      throw new ServerIsBusyError('cannot read the GC safe point from PD')
+      throw overLimit('safe-point', new ServerIsBusyError('cannot read the GC safe point from PD'))
     }
   }
 

@@ -1,4 +1,4 @@
-import type { KeyMode } from '@stratakv/api-v2'
+import { type KeyMode, keyModeOf } from '@stratakv/api-v2'
 import {
   type ChangeCapture,
   ChangeFeedError,
@@ -177,7 +177,7 @@ export class EventFeed {
         requestId,
         epoch: { confVer: regionEpoch?.confVer ?? 0, version: regionEpoch?.version ?? 0 },
         checkpoint: request.checkpointTs,
-        mode: this.#deps.apiVersion.name === 'V2' ? toKeyMode(request.kvApi) : 'transactional',
+        mode: this.#deps.apiVersion.name === 'V2' ? toKeyMode(request) : 'transactional',
         range: requestedRange(request),
         includeOldValues: request.extraOp === ExtraOp.ReadOldValue,
         lowLatency: this.#lowLatency,
@@ -197,7 +197,7 @@ export class EventFeed {
     if (kvApi !== KvApi.TiDB && (apiVersion.name !== 'V2' || kvApiNames[kvApi] === undefined)) {
       return new UnsupportedKvApiError(kvApiNames[kvApi] ?? `API ${kvApi}`)
     }
-    if (kvApi === KvApi.TiDB && apiVersion.name === 'V2' && !overlapsTidbKeys(requestedRange(request))) {
+    if (apiVersion.name === 'V2' && toKeyMode(request) === 'tidb' && !overlapsTidbKeys(requestedRange(request))) {
       return new UnsupportedKvApiError("API V1 keys outside TiDB's key ranges")
     }
     const existing = this.#subscriptions.get(subscriptionKey(request))
@@ -300,9 +300,10 @@ function subscriptionKey({ regionId, requestId }: SubscriptionId): string {
   return `${requestId} ${regionId}`
 }
 
-function toKeyMode(kvApi: number): KeyMode {
+/** TiKV serves the transactional keys of keyspaces only under the `kv_api` TiDB, so its clients ask for them that way. */
+function toKeyMode({ kvApi, startKey }: cdcpb.ChangeDataRequest): KeyMode {
   if (kvApi === KvApi.RawKV) return 'raw'
-  return kvApi === KvApi.TxnKV ? 'txn' : 'tidb'
+  return kvApi === KvApi.TxnKV || keyModeOf(startKey) === 'txn' ? 'txn' : 'tidb'
 }
 
 /**
