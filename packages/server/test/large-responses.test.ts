@@ -4,8 +4,8 @@ import { MiB } from '@stratakv/core'
 import { StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
 
-/** Together these exceed the 64 MiB response limit. */
-const keys = Array.from({ length: 70 }, (_, index) => `key ${String(index).padStart(2, '0')}`)
+/** Together these exceed the largest result of a node with 512 MiB. */
+const keys = Array.from({ length: 99 }, (_, index) => `key ${String(index).padStart(2, '0')}`)
 const value = new Uint8Array(MiB(1))
 
 async function count(pairs: AsyncIterable<unknown>): Promise<number> {
@@ -15,7 +15,7 @@ async function count(pairs: AsyncIterable<unknown>): Promise<number> {
 }
 
 it('values that exceed one response are read in several, raw and transactional', async () => {
-  await using node = await StorageNode.open({ config: { 'storage.engine': 'memory' } })
+  await using node = await StorageNode.open({ config: { 'storage.engine': 'memory', 'memory-usage-limit': MiB(512) } })
   for (const key of keys) await node.raw.put(`raw ${key}`, value)
   expect(await count(node.raw.scan({ prefix: 'raw' }))).toBe(keys.length)
   expect(await count(node.raw.reverseScan({ prefix: 'raw' }))).toBe(keys.length)

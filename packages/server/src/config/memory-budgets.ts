@@ -11,10 +11,12 @@ export interface MemoryBudgets {
   /** The size of one memtable. The limit has room for as many as RocksDB may queue up on a slow disk. */
   readonly memtableBytes: number
   /**
-   * Budget for responses that are being built or that clients have not read yet. When it is exhausted, large reads fail
-   * with ServerIsBusy. Connections that do not read their responses have new calls rejected and are eventually closed.
+   * Budget for responses that are being built or that clients have not read yet. When it is exhausted, large reads wait.
+   * Connections that do not read their responses get backpressure and are eventually closed.
    */
   readonly maxResponseBytes: number
+  /** The largest result of a scan. One at a time may exceed the response budget, and use the headroom. */
+  readonly maxResultBytes: number
   /**
    * Budget for the memory engine's keys and values. When it is nearly exhausted, new data is rejected as on a full
    * disk.
@@ -29,7 +31,6 @@ export interface MemoryBudgets {
 
 /** Baseline memory usage of an empty node: runtime, code and tables. Measured at 109 MiB and rounded up. */
 const baseBytes = MiB(128)
-/** Minimum response budget: enough to build a maximum-size (64 MiB) response while another is being sent. */
 const minResponseBudgetBytes = MiB(128)
 /** Maximum response budget. More would not help, because a single thread builds all responses. */
 const maxResponseBudgetBytes = MiB(256)
@@ -91,6 +92,7 @@ export function memoryBudgets(config: Config, machineBytes = machineMemoryBytes(
       Math.max(Math.floor(remainingBytes / 4), minResponseBudgetBytes),
       maxResponseBudgetBytes,
     ),
+    maxResultBytes: Math.floor(remainingBytes / 3),
     maxMemoryEngineBytes: isMemoryEngine ? Math.floor(remainingBytes / 2) : 0,
     maxRecordCacheBytes: isMemoryEngine
       ? 0

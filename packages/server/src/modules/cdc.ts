@@ -58,7 +58,7 @@ export function cdc(): Module<void> {
           {
             ...node,
             clusterId,
-            placementDriver,
+            placementDriver: store.hasExtensions ? placementDriver : { gcSafePoint: async () => 0n },
             pdLog,
             store: store.raftStore,
             kv: store.raftKv,

@@ -14,6 +14,13 @@ export const gcKeys = {
       'Interval at which the GC safe point is advanced. Corresponds to tidb_gc_run_interval in TiDB.',
     ),
   ),
+  'gc.snapshot-idle-timeout': online(
+    duration(
+      '24h',
+      '0s',
+      "Built-in GC keeps a snapshot of one of TiKV's own clients until it has not been used for this long, because TiKV never ends one by itself. While such a client runs transactions, old versions therefore use disk space for this long. With 0, only `gc.life-time` applies.",
+    ),
+  ),
   'gc.blocked-threshold': online(
     duration(
       '1h',

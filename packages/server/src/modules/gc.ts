@@ -1,18 +1,32 @@
 import type { TikvClient } from '@stratakv/client'
-import type { RegionId, Timestamp } from '@stratakv/core'
-import { type Logger, type MethodBinding, physicalMs, RpcStatusError, rpcStatus, unary } from '@stratakv/core'
+import {
+  chain,
+  type Logger,
+  type MethodBinding,
+  physicalMs,
+  type RegionId,
+  RpcStatusError,
+  rpcStatus,
+  type Timestamp,
+  unary,
+} from '@stratakv/core'
 import type { PdErrorLog } from '@stratakv/grpc'
+import { userAgent } from '@stratakv/grpc/internal'
+import { tikvMethods } from '@stratakv/proto'
+import type { GetRequest, GetResponse } from '@stratakv/proto/kvrpcpb'
 import {
   collectGarbageMethod,
   GcCoordinator,
   type GcEvent,
   GcWorker,
   reclaimSpaceMethod,
+  SnapshotTracker,
   TtlChecker,
 } from '@stratakv/storage'
 import { holdGcAfterStaleTime } from '../embedded/database-time.ts'
 import { EmbeddedGcSchedule } from '../embedded/gc-schedule.ts'
 import { type InternalStore, internalsOf } from '../store/internal-store.ts'
+import type { CommandInterceptor, CommandRequest } from './commands.ts'
 import { gcKeys } from './gc-keys.ts'
 import { defineModule, type Module, type ModuleContext } from './module.ts'
 
@@ -27,6 +41,8 @@ export function gc(): Module<void> {
     setup(node) {
       let coordinator: GcCoordinator | undefined
       let worker: GcWorker | undefined
+      let snapshots: SnapshotTracker | undefined
+      if (!node.isEmbedded) node.intercept({ portCommand: trackSnapshots(() => snapshots) })
       node.intercept({
         storeStats: (next) => () => {
           const lagMs = coordinator?.lagMs ?? 0
@@ -41,7 +57,8 @@ export function gc(): Module<void> {
         const store = internalsOf(started)
         const { embedded } = store
         worker = createWorker(node, store)
-        coordinator = createCoordinator(node, store)
+        snapshots = createSnapshotTracker(node, store)
+        coordinator = createCoordinator(node, store, snapshots)
         if (embedded !== undefined) {
           const schedule = new EmbeddedGcSchedule({ node, store, embedded, coordinator, worker })
           return node.defer(() => schedule.close())
@@ -94,7 +111,7 @@ function reclaimMethods(store: InternalStore, getWorker: () => GcWorker | undefi
   }
   const reclaim = () => store.raftStore.reclaimAllDiskSpace().then(() => store.diskSpaceGuard.renewReserve())
   return [
-    unary(collectGarbageMethod, (safePoint) => enqueue(() => collect(safePoint))),
+    unary(collectGarbageMethod, (safePoint) => (safePoint === 0n ? {} : enqueue(() => collect(safePoint)))),
     unary(reclaimSpaceMethod, () => enqueue(reclaim)),
   ]
 }
@@ -116,15 +133,48 @@ function startTtlChecker({ telemetry, logger, config, defer }: GcContext, store:
   checker.start()
 }
 
+function createSnapshotTracker({ config, defer, isEmbedded }: GcContext, store: InternalStore) {
+  const { storeId, clock, records, pdLog } = store
+  if (isEmbedded || records === undefined) return undefined
+  const tracker = new SnapshotTracker({
+    storeId,
+    clock,
+    records,
+    idleTimeoutMs: () => config.current['gc.snapshot-idle-timeout'],
+    onError: (error) => pdLog.recordFailure('failed to record the snapshots in use', error),
+  })
+  defer(() => tracker.close())
+  return tracker
+}
+
+/** Reports the transactional reads of clients other than ours, which knows about built-in GC. */
+function trackSnapshots(getTracker: () => SnapshotTracker | undefined): CommandInterceptor {
+  const { kvGet, kvBatchGet, kvScan } = tikvMethods
+  return (next, method) => {
+    if (![kvGet, kvBatchGet, kvScan].some(({ path }) => path === method.path)) return next
+    return (request, call) => {
+      const tracker = getTracker()
+      const { version } = request as CommandRequest as GetRequest
+      if (call.metadata('user-agent') === userAgent || !tracker?.isUncovered(version)) return next(request, call)
+      return chain(next(request, call), (response) => {
+        const { regionError, error } = response as GetResponse
+        if (regionError === undefined && !error?.abort) tracker.use(version)
+        return response
+      })
+    }
+  }
+}
+
 function createCoordinator(
   { clock, telemetry, logger, config, defer }: GcContext,
   store: InternalStore,
+  snapshots: SnapshotTracker | undefined,
 ): GcCoordinator {
   // The client is created on first use, so that an idle node does not export client metrics.
   let client: TikvClient | undefined
   defer(() => client?.close())
   const options = () => ({
-    isEnabled: config.current['gc.enable'],
+    isEnabled: config.current['gc.enable'] && store.hasExtensions,
     lifeTimeMs: config.current['gc.life-time'],
     runIntervalMs: config.current['gc.run-interval'],
     // The only store of an embedded database rejects reads below the safe point as soon as it has read it.
@@ -137,6 +187,7 @@ function createCoordinator(
       logger,
       placementDriver: store.placementDriver,
       records: store.records,
+      oldestSnapshotTs: snapshots && (() => snapshots.oldestInUse()),
       // Exactly one store has the leader of the first region, so that store is chosen as the GC leader.
       isGcLeader: () => store.leaderRegions.some(({ startKey }) => startKey.length === 0),
       resolveLocksBefore: (safePoint, options) => {

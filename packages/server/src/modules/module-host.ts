@@ -103,6 +103,7 @@ type Contributions =
   | 'commands'
   | 'command'
   | 'enforceAccess'
+  | 'disableExtensions'
   | 'openLogFile'
   | 'intercept'
   | HookName
@@ -135,6 +136,8 @@ export class ModuleHost {
   readonly customCommands = new CustomCommandSet()
   /** True if a module has called `enforceAccess`. */
   enforcesAccess = false
+  /** False if a module has called `disableExtensions`. */
+  hasExtensions = true
   #isSetUp = false
 
   constructor(modules: readonly Module[], deps: HostDeps) {
@@ -379,6 +382,10 @@ export class ModuleHost {
       enforceAccess: () => {
         checkInSetup('enforceAccess')
         this.enforcesAccess = true
+      },
+      disableExtensions: () => {
+        checkInSetup('disableExtensions')
+        this.hasExtensions = false
       },
       openLogFile: (options) => {
         checkArgument(`${owner}: options`, options, logFileCheck)

@@ -200,6 +200,12 @@ export interface ModuleContext<Keys extends ConfigKeys = ConfigKeys> extends Nod
    */
   enforceAccess(): void
   /**
+   * Turns off what the store does by itself and TiKV leaves to its clients, in `setup`: built-in GC, the check of the safe
+   * point, the resolution of abandoned locks, and the protection of history from range deletions.
+   * @internal
+   */
+  disableExtensions(): void
+  /**
    * Opens a log file with rotation on the operating system's file system. The node closes it.
    * @returns a function that appends text synchronously, and drops what it cannot write
    * @throws SERVER_LOG_FILE, whose message starts with `configKey`

@@ -71,7 +71,8 @@ export function resolvedTs(): Module {
           isEnabled: config['resolved-ts.enable'],
           advanceIntervalMs: config['resolved-ts.advance-ts-interval'],
           reportIntervalMs: config['raftstore.report-min-resolved-ts-interval'],
-          resolveLocks: ({ startKey, endKey }, maxTs, signal) => {
+          resolveLocks: async ({ startKey, endKey }, maxTs, signal) => {
+            if (!store.hasExtensions) return { resolvedCount: 0 }
             client ??= store.createClient()
             const range = { start: firstKeyFrom(startKey), end: firstKeyFrom(endKey) }
             return client.resolveLocksBefore(maxTs, range, { signal })

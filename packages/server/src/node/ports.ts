@@ -1,5 +1,5 @@
 import type { Logger, MethodBinding } from '@stratakv/core'
-import { isError } from '@stratakv/core/internal'
+import { isError, limitReporter } from '@stratakv/core/internal'
 import {
   GrpcSetupError,
   type RpcServer,
@@ -83,7 +83,7 @@ export class Ports {
         http1AllowsUnauthenticated: port === 'status',
       }
     const server = await startRpcServer(
-      { clock, methods, security, onUnexpectedError, ...http },
+      { clock, methods, security, onUnexpectedError, onCallFailed: limitReporter(context), ...http },
       {
         ...parseAddress(config[key])!,
         ...this.#limits(),
@@ -113,7 +113,7 @@ export class Ports {
     // Whoever can connect could also write to the files.
     const authorize = async () => undefined
     const http1 = createHttpListener({ router: () => modules.router('pd'), authorize, onUnexpectedError })
-    const deps = { clock: context.clock, methods, http1, onUnexpectedError }
+    const deps = { clock: context.clock, methods, http1, onUnexpectedError, onCallFailed: limitReporter(context) }
     const server = await startRpcServer(deps, { host: '', port: undefined, ...this.#limits() })
     stack.defer(() => server.close(socketGracePeriodMs))
     return server

@@ -5,6 +5,7 @@ import { dataEndKey, dataKey } from '@stratakv/raftstore'
 import { defaultStorageOptions, type StorageOptions } from '@stratakv/storage'
 import type { Config } from '../config/keys.ts'
 import type { LiveConfig } from '../config/live-config.ts'
+import type { MemoryBudgets } from '../config/memory-budgets.ts'
 
 /**
  * The API version that `storage.api-version` and `storage.enable-ttl` select.
@@ -19,10 +20,11 @@ export async function apiVersionFromConfig(config: Config, current: () => Promis
 }
 
 /** Maps the config to `Storage` options. The getters follow online changes. */
-export function storageOptions(live: LiveConfig): StorageOptions {
+export function storageOptions(live: LiveConfig, budgets: MemoryBudgets): StorageOptions {
   const config = live.current
   return {
     ...defaultStorageOptions,
+    maxResultBytes: Math.min(defaultStorageOptions.maxResultBytes, budgets.maxResultBytes),
     maxKeyBytes: config['storage.max-key-size'],
     latchSlotCount: config['storage.scheduler-concurrency'],
     get pendingWriteThresholdBytes() {

@@ -34,6 +34,8 @@ export interface InternalStore extends Store {
   readonly pdLog: PdErrorLog
   /** `undefined` unless the node is an embedded database. */
   readonly embedded: EmbeddedState | undefined
+  /** See `ModuleContext.disableExtensions`. */
+  readonly hasExtensions: boolean
   /** True if a change feed is subscribed to any key in `range`. */
   isWatched(range: KeyRange): boolean
   /** Like `keyspace`, but asks PD only the first time. @throws also InvalidArgumentError if the name has another ID */

@@ -226,6 +226,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
     keyspace: (name) => client.keyspace(name),
     keyspaceById: (keyspace) => client.keyspaceById(keyspace),
     embedded: deps.embedded,
+    hasExtensions: runtime.modules.hasExtensions,
     decodeWrite(write) {
       checkArgument('write', write, appliedWriteCheck)
       return decodeDataChanges(joined.apiVersion, write)
@@ -280,7 +281,7 @@ type JoinedStore = Awaited<ReturnType<typeof join>>
 
 /** Determines the store's API version, and registers the store with PD. */
 async function join(
-  { parts, context, rpc, stack, startupSignal, options }: NodeRuntime,
+  { parts, context, rpc, stack, startupSignal, options, modules }: NodeRuntime,
   { engine, raftLog, placementDriver, records, directory, embedded }: StoreDeps,
 ) {
   const config = context.config.current
@@ -330,7 +331,8 @@ async function join(
   const register = () =>
     joinCluster(engine, placementDriver, description, apiVersion.name, raftLog, async (store) => {
       const starting = { ...store, startTimestamp: description.startTimestamp }
-      if (records) rangeDeletionLog = await RangeDeletionLog.open({ ...context, records, placementDriver }, starting)
+      if (records && modules.hasExtensions)
+        rangeDeletionLog = await RangeDeletionLog.open({ ...context, records, placementDriver }, starting)
     })
   stack.defer(() => rangeDeletionLog?.close())
   const { clusterId, storeId } = await (isPdShared ? waitForAddress(register, context, startupSignal) : register())
@@ -580,10 +582,10 @@ async function openCommands(
       apiVersion,
       slowWrites: slowCommands,
       resignLeadership: (regionIds) => void raft.raftStore.evictLeaders(resignTimeoutMs, regionIds),
-      checkSafePoint: (timestamp) => safePointGuard.check(timestamp),
+      checkSafePoint: modules.hasExtensions ? (timestamp) => safePointGuard.check(timestamp) : undefined,
       destroyRange: modules.intercept('destroyRange', rangeDestroyer(raft)),
     },
-    storageOptions(config),
+    storageOptions(config, runtime.budgets),
   )
   raft.raftStore.setReadGuard(storage.replicaReadGuard)
   return { clock, storage, kv, lockManager, slowCommands, safePointGuard, isWatched, flowController: flow?.controller }
