@@ -1,10 +1,10 @@
 import { RpcStatusError, rpcStatus } from '@stratakv/core'
-import { CallRejectedError, ServerError } from './errors.ts'
+import { CallRejectedError, ServerError, WriteTooLargeError } from './errors.ts'
 import type { KeyValue } from './raw-options.ts'
 import { KeyRejectedError } from './txn/errors.ts'
 
 /**
- * Target size of a page. It is well below the response limits of stores (64 MiB) and gRPC, and a page of this size
+ * Target size of a page. It is well below the response limits of stores and gRPC, and a page of this size
  * transfers quickly.
  */
 const maxPageBytes = 16 * 1024 * 1024
@@ -69,6 +69,8 @@ export function splitOversizedRequest<T>(error: unknown, keys: readonly T[]): re
  * server error counts as a possible match. A false positive is harmless, because reads are safe to retry.
  */
 function mayBeTooLarge(error: unknown): boolean {
+  // A raw scan has no error field, so a store uses the region error of a write that is too large.
+  if (error instanceof WriteTooLargeError) return true
   if (error instanceof ServerError || error instanceof KeyRejectedError) return true
   if (!(error instanceof CallRejectedError) || !(error.cause instanceof RpcStatusError)) return false
   return error.cause.status === rpcStatus.resourceExhausted

@@ -1,5 +1,5 @@
 /// <reference lib="es2024.string" />
-import { emptyBytes, InvalidArgumentError, type KeyRange } from '@stratakv/core'
+import { emptyBytes, InvalidArgumentError, type KeyRange, KiB } from '@stratakv/core'
 import { type Check, checkArgument, is, type Shape } from '@stratakv/core/internal'
 
 /** A key or value argument. Strings are encoded as UTF-8. */
@@ -144,4 +144,14 @@ export function keyAfter(key: Uint8Array): Uint8Array {
   const after = new Uint8Array(key.length + 1)
   after.set(key)
   return after
+}
+
+/**
+ * Returns an exclusive upper bound of the keys with `prefix` that has the prefix itself, for the places where TiKV accepts
+ * neither an open range nor the next prefix. A key at or above it would exceed the default `storage.max-key-size`.
+ */
+export function boundWithinPrefix(prefix: Uint8Array): Uint8Array {
+  const bound = new Uint8Array(prefix.length + KiB(8) + 1).fill(0xff)
+  bound.set(prefix)
+  return bound
 }

@@ -9,7 +9,7 @@ import type {
   Telemetry,
   Timestamp,
 } from '@stratakv/core'
-import { operatorSources } from '@stratakv/core'
+import { ClosedError, operatorSources } from '@stratakv/core'
 import { checkArgument, copyOptions, is, type Shape, withDefaults } from '@stratakv/core/internal'
 import { APIVersion } from '@stratakv/proto/kvrpcpb'
 import { type BatchTransportOptions, batchTransport, defaultBatchTransportOptions } from './batch-transport.ts'
@@ -19,9 +19,11 @@ import { CallScopeFactory } from './call-scope.ts'
 import { CallSlice } from './call-slice.ts'
 import type { Changes, ChangesOptions } from './changes/change.ts'
 import { ChangesClient } from './changes/changes-client.ts'
+import { TxnFeedApi } from './changes/txn-feed-api.ts'
 import { withOrigin } from './client-origin.ts'
 import { directTransport } from './command-transport.ts'
 import { createCustomCaller } from './custom-call.ts'
+import { advanceGcSafePoint, type GcOptions, type GcResult, validGcOptions } from './gc.ts'
 import { KeyspaceCodec } from './keyspace/keyspace-codec.ts'
 import { KeyspaceDispatcher } from './keyspace/keyspace-dispatcher.ts'
 import { validRawClientOptions } from './raw-arguments.ts'
@@ -227,6 +229,17 @@ export interface TikvClient extends AsyncDisposable {
     options?: ResolveLocksOptions,
   ): Promise<ResolveLocksResult>
   /**
+   * Lets the stores delete the versions that were overwritten more than `keepSeconds` ago, **in all keyspaces**. TiKV without
+   * TiDB keeps them forever otherwise, so call this about every ten minutes there. StrataKV does the same by itself.
+   *
+   * It resolves old locks and advances the GC safe point, but not past a service safe point or a live transaction that holds
+   * locks. It takes at least 10 s, so that other clients learn of the safe point first. Stores free the space later, in the
+   * background. Concurrent and interrupted calls are harmless.
+   *
+   * @throws GcNotAllowedError if TiDB has used the cluster, PD's errors, and those of `resolveLocksBefore`
+   */
+  gc(options?: GcOptions): Promise<GcResult>
+  /**
    * Closes the client, so that new calls fail with ClosedError. Waits up to `txn.background.closeTimeoutMs` for
    * background commits of secondary keys. Calls still in flight after that may fail. Idempotent.
    */
@@ -288,13 +301,21 @@ function assembleClient(deps: ClientDeps, options: ClientOptions): TikvClient {
     keyspaceId,
     isTenant: typeof keyspaceId === 'number' && !operatorSources.includes(options.requestSource ?? ''),
     resolveLocks: (maxStartTs, range, signal) => txn.resolveLocksBefore(maxStartTs, range, { signal }),
+    txnFeedApi: new TxnFeedApi(async (key, signal) =>
+      (await txn.snapshot({ isolation: 'rc', signal })).get(key, { signal }),
+    ),
     timestamp: (callOptions) => txn.timestamp(callOptions),
     checkNotInFuture: (name, timestamp, signal) => txn.checkNotInFuture(name, timestamp, signal),
   })
+  let isClosed = false
+  /** For `gc`. It reaches the locks of all keyspaces. */
+  let clusterClient: TikvClient | undefined
   const close = async () => {
+    isClosed = true
     callRunner.close()
     changes.close()
     await txn.close()
+    if (clusterClient !== undefined) await clusterClient.close()
     dispatcher.close()
     transport.close()
   }
@@ -344,6 +365,12 @@ function assembleClient(deps: ClientDeps, options: ClientOptions): TikvClient {
       checkArgument('safePoint', safePoint, is.uint64)
       checkArgument('options', options, validResolveLocksOptions)
       return await txn.resolveLocksBefore(safePoint, range, { ...options })
+    },
+    async gc(gcOptions) {
+      checkArgument('options', gcOptions, validGcOptions)
+      if (isClosed) throw new ClosedError('client')
+      clusterClient ??= assembleClient(deps, { ...options, keyspace: undefined })
+      return await advanceGcSafePoint({ ...deps, cluster: clusterClient, isClosed: () => isClosed }, { ...gcOptions })
     },
     close,
     [Symbol.asyncDispose]: close,

@@ -38,6 +38,7 @@ export {
   WriteTooLargeError,
 } from './errors.ts'
 export type { ReadFrom } from './follower-reader.ts'
+export { GcNotAllowedError, type GcOptions, type GcResult } from './gc.ts'
 export { KeyspaceNotEnabledError, KeyspaceNotFoundError } from './keyspace/find-keyspace.ts'
 export type { RawClient } from './raw-client.ts'
 export type {

@@ -1,6 +1,6 @@
 // The order of writes, for `@stratakv/kv`. It is not a public API and may change in any version.
 
-export { ByteSlab } from './bytes.ts'
+export { ByteSlab, boundWithinPrefix } from './bytes.ts'
 export { type Origin, originOf, withOrigin } from './client-origin.ts'
 export { findKeyspace } from './keyspace/find-keyspace.ts'
 export { PageIterator, pagesOf } from './page-iterator.ts'

@@ -6,7 +6,7 @@ import { AdaptivePageSize, splitOversizedRequest } from './adaptive-page-size.ts
 import { ByteSlab, type Bytes, type KeyRangeInput, keyRangeInputCheck, toByteRange } from './bytes.ts'
 import type { CallKind, CallRunner } from './call-runner.ts'
 import type { CallScope } from './call-scope.ts'
-import { UndeterminedError } from './errors.ts'
+import { apiVersionMismatch, ServerError, UndeterminedError } from './errors.ts'
 import { rawReadContext } from './follower-reader.ts'
 import { rangeToDelete, validCount, validOptions, validPairs, validRanges, validSwap } from './raw-arguments.ts'
 import { forEachConcurrently, lastPositions, type RawChunk, splitIntoChunks } from './raw-batches.ts'
@@ -113,6 +113,7 @@ export class RawClient {
   readonly #batchDelete: RegionCommand<kvrpcpb.RawBatchDeleteRequest, kvrpcpb.RawBatchDeleteResponse>
   readonly #compareAndSwap: RegionCommand<kvrpcpb.RawCASRequest, kvrpcpb.RawCASResponse>
   readonly #getKeyTtl: RegionCommand<kvrpcpb.RawGetKeyTTLRequest, kvrpcpb.RawGetKeyTTLResponse>
+  #isTtlEnabled = false
 
   constructor(deps: RawClientDeps, options: Partial<RawClientOptions> = {}) {
     this.#deps = deps
@@ -380,14 +381,28 @@ export class RawClient {
 
   /** Returns the remaining TTL of `key` in seconds: 0 if it never expires, or `undefined` if it does not exist. */
   getKeyTtl(key: Bytes, options: RawCallOptions & RawCacheOptions = noOptions): Promise<number | undefined> {
-    return this.#run(kinds.getKeyTtl, options, (scope) => {
+    return this.#run(kinds.getKeyTtl, options, async (scope) => {
       const keyBytes = this.#callSlab.copyArgument('key', key)
       const request = { context: rawReadContext(undefined, options.fillCache), key: keyBytes, cf: this.#cf(options) }
-      return chain(this.#deps.requests.callKey(scope, this.#getKeyTtl, keyBytes, request), (response) => {
-        throwIfServerError(kinds.getKeyTtl, response)
-        return response.notFound ? undefined : response.ttl
-      })
+      if (!this.#deps.hasKeyspace && !this.#isTtlEnabled) await this.#checkTtlIsEnabled(scope, keyBytes)
+      const response = await this.#deps.requests.callKey(scope, this.#getKeyTtl, keyBytes, request)
+      throwIfServerError(kinds.getKeyTtl, response)
+      return response.notFound ? undefined : response.ttl
     })
+  }
+
+  /**
+   * RawGetKeyTTL crashes a TiKV store without TTLs (`src/storage/raw/store.rs`). A store names its API version when it
+   * rejects a read of another one. That read is not batched, because TiKV would fail the other reads of the batch too.
+   */
+  async #checkTtlIsEnabled(scope: CallScope, key: Uint8Array): Promise<void> {
+    const command = { method: tikvMethods.rawGet, timeoutMs: this.#options.timeoutMs }
+    const context = kvrpcpb.Context.create({ apiVersion: kvrpcpb.APIVersion.V2 })
+    const response = await this.#deps.requests.callKey(scope, command, key, { context, key, cf: '' })
+    const version = apiVersionMismatch(response.error)?.storageVersion
+    if (version === 'V1') throw new ServerError(kinds.getKeyTtl.name, 'ttl is not enabled: set storage.enable-ttl')
+    if (version === undefined) throwIfServerError(kinds.getKeyTtl, response)
+    this.#isTtlEnabled = true
   }
 
   #run<T>(kind: RawCallKind, options: RawCallOptions, body: (scope: CallScope) => MaybePromise<T>): Promise<T> {

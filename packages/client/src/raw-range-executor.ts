@@ -75,11 +75,12 @@ export class RawRangeExecutor {
           ? requests.locateWithPrefetch(scope, range.start, range.end)
           : requests.locate(scope, range.start))
       const { start, end } = clipToRegion(region, range)
+      const upperBound = end.length > 0 ? end : (requests.endOfKeys ?? end)
       const limit = Math.min(scan.pageSize.count, maxCount)
       const request = kvrpcpb.RawScanRequest.create({
         context: rawReadContext(scan.readFrom, scan.fillCache),
         // In a reverse scan, `start_key` is the upper bound.
-        startKey: scan.reverse ? end : start,
+        startKey: scan.reverse ? upperBound : start,
         endKey: scan.reverse ? start : end,
         limit,
         keyOnly: scan.keyOnly,

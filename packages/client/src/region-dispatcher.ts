@@ -2,6 +2,7 @@ import {
   type Clock,
   ClosedError,
   type Counter,
+  emptyBytes,
   isPromise,
   type MaybePromise,
   type PlacementDriver,
@@ -16,6 +17,7 @@ import {
 import { assert } from '@stratakv/core/internal'
 import { regionFromMessage } from '@stratakv/proto'
 import type * as errorpb from '@stratakv/proto/errorpb'
+import { boundWithinPrefix } from './bytes.ts'
 import type { CallScope } from './call-scope.ts'
 import { type CommandTransport, NotSentError } from './command-transport.ts'
 import { CallRejectedError, DiskFullError, markUndetermined, RouteUnknownError, requestRejected } from './errors.ts'
@@ -95,6 +97,7 @@ interface RetryState {
  * synchronously, no promise is created.
  */
 export class RegionDispatcher implements RegionRequests {
+  readonly endOfKeys: Uint8Array = boundWithinPrefix(emptyBytes)
   readonly #retriesDiskFull: boolean
   readonly #transport: CommandTransport
   readonly #sender: RouteSender

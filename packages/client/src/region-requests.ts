@@ -43,6 +43,8 @@ export type StaleRoute = 'stale-route'
  * `isUndetermined` is set on a ClientError, an attempt got no response but may have been executed.
  */
 export interface RegionRequests {
+  /** The `start_key` of a reverse scan from the very end, if it must not be empty: TiKV takes that for the lowest key. */
+  readonly endOfKeys?: Uint8Array
   /** Sends a single-key command. `key` is raw or encoded, to match the region boundaries. */
   callKey<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,

@@ -11,7 +11,7 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { changeDataMethods } from '@stratakv/proto'
-import type { Error as FeedError } from '@stratakv/proto/cdcpb'
+import { type Error as FeedError, ChangeDataRequest_KvAPI as KvApi } from '@stratakv/proto/cdcpb'
 import { type CallScope, type CallScopeFactory, retryPdRequest } from '../call-scope.ts'
 import { CallRejectedError, RetryableRegionError, RouteUnknownError } from '../errors.ts'
 import type { StoreCache } from '../store-cache.ts'
@@ -28,6 +28,7 @@ import { classifyFeedError, isFatal, type RetryPlan, regionMissRetry, throwIfOth
 import { RegionSubscription, type SubscriptionOwner } from './region-subscription.ts'
 import type { RowReaderDeps } from './row-reader.ts'
 import { isWithinRegion, mergeAdjacentSpans, type Span, splitRangeByRegion } from './span.ts'
+import type { TxnFeedApi } from './txn-feed-api.ts'
 
 export interface ChangeFeedDeps {
   readonly rpc: Rpc
@@ -41,6 +42,7 @@ export interface ChangeFeedDeps {
   readonly resolveLocks: ResolveLocks
   /** See `tenantFeedHeader`. */
   readonly isTenant: boolean
+  readonly txnFeedApi: TxnFeedApi
 }
 
 export interface ChangeFeedOptions {
@@ -169,12 +171,30 @@ export class ChangeFeed implements SubscriptionOwner {
   }
 
   onRejected(subscription: RegionSubscription, error: FeedError): void {
+    if (error.compatibility !== undefined && subscription.request.kvApi === KvApi.TxnKV) {
+      void this.#retryAsTidb(subscription, error)
+      return
+    }
     try {
       const { route, stream } = subscription
       this.#resubscribe(subscription, classifyFeedError(error, route, pickTargetPeer(route).storeId))
       // A duplicate request means that the store still has an earlier subscription to the region, because it does not
-      // support deregistration (e.g. TiKV 6.1). Only closing the stream removes that subscription.
+      // support deregistration (TiKV up to 7.1). Only closing the stream removes that subscription.
       if (error.duplicateRequest !== undefined) stream?.restart()
+    } catch (fatalError) {
+      this.close(fatalError)
+    }
+  }
+
+  async #retryAsTidb(subscription: RegionSubscription, error: FeedError): Promise<void> {
+    const { route, spans } = subscription
+    try {
+      const mayRetry = await this.#deps.txnFeedApi.fallBack(spans[0]!.source, this.#abortController.signal)
+      if (subscription.isEnded || this.#abortController.signal.aborted) return
+      this.#resubscribe(
+        subscription,
+        mayRetry ? regionMissRetry() : classifyFeedError(error, route, pickTargetPeer(route).storeId),
+      )
     } catch (fatalError) {
       this.close(fatalError)
     }
@@ -302,7 +322,13 @@ export class ChangeFeed implements SubscriptionOwner {
     const spans = mergeAdjacentSpans(spansToMerge)
     this.merger.replace(spansToMerge, spans)
     const { clusterId } = this.#options
-    const subscription = new RegionSubscription(this, { requestId: ++this.#lastRequestId, clusterId, route, spans })
+    const subscription = new RegionSubscription(this, {
+      kvApi: this.#deps.txnFeedApi.apiOf(spans[0]!.source),
+      requestId: ++this.#lastRequestId,
+      clusterId,
+      route,
+      spans,
+    })
     this.#subscriptions.set(subscriptionKey(span, route), subscription)
     void this.#send(subscription)
   }

@@ -19,6 +19,7 @@ import { ChangeFeed } from './change-feed.ts'
 import { iterateBatches, iterateChanges } from './change-iterator.ts'
 import { type ChangeSource, changeSources } from './change-source.ts'
 import { throwIfOtherCluster } from './feed-error.ts'
+import type { TxnFeedApi } from './txn-feed-api.ts'
 
 export interface ChangesClientDeps {
   readonly rpc: Rpc
@@ -34,6 +35,7 @@ export interface ChangesClientDeps {
   readonly keyspaceId: KeyspaceId | undefined
   /** See `tenantFeedHeader`. */
   readonly isTenant: boolean
+  readonly txnFeedApi: TxnFeedApi
   readonly resolveLocks: ResolveLocks
   readonly timestamp: (options: { readonly signal: AbortSignal | undefined }) => Promise<Timestamp>
   readonly checkNotInFuture: (name: string, timestamp: Timestamp, signal: AbortSignal) => Promise<void>

@@ -69,7 +69,7 @@ export class EventStream {
    * Asks the store for newer resolved timestamps, which an idle store sends only periodically.
    *
    * The CDC protocol has no such request, so it is encoded as a deregistration of a subscription that does not exist.
-   * TiKV ignores this request, except for TiKV 6.1, which responds with an error.
+   * TiKV ignores this request, except up to 7.1, which takes it for a registration and responds with an error.
    */
   requestResolvedTs(): void {
     if (this.#isEnded || this.#isResolvedTsRequestUnsupported) return

@@ -37,6 +37,7 @@ export interface SubscriptionOwner {
 export interface SubscriptionOptions {
   readonly requestId: number
   readonly clusterId: ClusterId
+  readonly kvApi: ChangeDataRequest['kvApi']
   readonly route: RegionWithLeader
   /** The subscribed spans of the region, all from the same source. */
   readonly spans: readonly Span[]
@@ -63,7 +64,7 @@ export class RegionSubscription implements Subscription {
   /** True if changes above the cutoff timestamp arrived and were discarded. */
   #hasDroppedChanges = false
 
-  constructor(owner: SubscriptionOwner, { requestId, clusterId, route, spans }: SubscriptionOptions) {
+  constructor(owner: SubscriptionOwner, { requestId, clusterId, route, spans, kvApi }: SubscriptionOptions) {
     const { source, resolvedTs } = spans[0]!
     const { id: regionId, epoch } = route.region
     this.requestId = requestId
@@ -80,7 +81,7 @@ export class RegionSubscription implements Subscription {
       startKey: spans[0]!.keys.start,
       endKey: spans[spans.length - 1]!.keys.end,
       requestId,
-      kvApi: source.api,
+      kvApi,
     })
   }
 

@@ -3,6 +3,7 @@ import { maxKeyspaceId } from '@stratakv/api-v2/internal'
 import { compareBytes, emptyBytes, type Region } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import { decodeBytes, encodeBytes } from '@stratakv/wasm'
+import { boundWithinPrefix } from '../bytes.ts'
 import { ProtocolViolationError } from '../txn/errors.ts'
 import { firstKeyFrom } from '../txn/region-boundary.ts'
 
@@ -11,8 +12,10 @@ export type KeyspaceId = number | '*'
 
 /** Returns the prefix that a client adds to its keys, and the first stored key after them. */
 export function keyspaceBounds(mode: KeyspaceMode, id: KeyspaceId): { prefix: Uint8Array; end: Uint8Array } {
-  if (id === '*') return { prefix: emptyBytes, end: keyspaceRange(mode, maxKeyspaceId).end }
-  return { prefix: keyspacePrefix(mode, id), end: keyspaceRange(mode, id).end }
+  // The last keyspace is followed by another mode, which TiKV does not accept as the bound of a range.
+  const isLast = id === '*' || id === maxKeyspaceId
+  const end = isLast ? boundWithinPrefix(keyspacePrefix(mode, maxKeyspaceId)) : keyspaceRange(mode, id).end
+  return { prefix: id === '*' ? emptyBytes : keyspacePrefix(mode, id), end }
 }
 
 /**

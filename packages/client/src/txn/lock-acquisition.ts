@@ -140,7 +140,7 @@ export class LockAcquisition {
           return await this.#onFairLocked(scope, keys[0]!.key, request.forUpdateTs, result)
         }
         if (error === undefined) return this.#onLocked(keys, response)
-        await this.#handleKeyError(scope, keys, error, sentAt)
+        await this.#handleKeyError(scope, keys, response.errors, sentAt)
       }
     } catch (error) {
       this.#hasFailed = true
@@ -175,18 +175,22 @@ export class LockAcquisition {
   async #handleKeyError(
     scope: CallScope,
     keys: readonly Mutation[],
-    error: kvrpcpb.KeyError,
+    errors: readonly kvrpcpb.KeyError[],
     sentAt: Instant,
   ): Promise<void> {
     const { clock, lockResolver } = this.#env
     const { deadline } = this.#options
+    const error = errors[0]!
     if (error.conflict !== undefined && !isWritten(keys[0]!)) {
       // A newer version of the key was committed. Retry with a newer for_update_ts to lock that version.
       this.#raiseForUpdateTs(await fetchTimestamp(this.#env, scope))
       return
     }
     if (error.locked === undefined) throw extractKeyError(error, this.#txn.startTs)
-    const blocking = await lockResolver.resolveForWrite(scope, [error.locked])
+    const blocking = await lockResolver.resolveForWrite(
+      scope,
+      errors.flatMap(({ locked }) => locked ?? []),
+    )
     if (blocking === undefined) return
     const failure = new KeyLockedError(blocking.key, blocking.lockVersion)
     if (clock.now() >= deadline) throw failure

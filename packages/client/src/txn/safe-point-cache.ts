@@ -3,7 +3,7 @@ import { type CallScope, retryPdRequest } from '../call-scope.ts'
 import { SnapshotTooOldError, TimestampUnavailableError } from './errors.ts'
 
 /** How long a fetched safe point is cached, in milliseconds, as in client-go. */
-const maxSafePointAgeMs = 10_000
+export const maxSafePointAgeMs = 10_000
 
 export interface SafePointCacheDeps {
   readonly placementDriver: PlacementDriver

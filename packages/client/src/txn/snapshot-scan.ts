@@ -138,7 +138,12 @@ class SnapshotScan {
     limit: number,
   ): Promise<'retry' | { readonly lock: kvrpcpb.LockInfo } | { readonly pairs: readonly kvrpcpb.KvPair[] }> {
     try {
-      const response = await this.#regions.callRegion(scope, txnCommands.scan, region, this.#buildRequest(range, limit))
+      const response = await this.#regions.callRegion(
+        scope,
+        txnCommands.scan,
+        region,
+        this.#buildRequest(region, range, limit),
+      )
       if (response === 'stale-route') return 'retry'
       if (response.error !== undefined) return { lock: this.#reads.extractLock(response.error) }
       return { pairs: response.pairs }
@@ -156,12 +161,14 @@ class SnapshotScan {
       : this.#regions.locate(scope, this.#start)
   }
 
-  #buildRequest(range: { start: Uint8Array; end: Uint8Array }, limit: number): kvrpcpb.ScanRequest {
+  #buildRequest(region: Region, range: KeyRange, limit: number): kvrpcpb.ScanRequest {
+    const isOpen = range.end.length === 0 && region.endKey.length === 0
+    const upperBound = isOpen ? (this.#regions.endOfKeys ?? range.end) : range.end
     const context = this.#reads.context(range.start)
     return kvrpcpb.ScanRequest.create({
       context: this.#fillCache ? context : kvrpcpb.Context.create({ ...context, notFillCache: true }),
       // In a reverse scan the protocol's start is the exclusive upper bound.
-      startKey: this.#reverse ? range.end : range.start,
+      startKey: this.#reverse ? upperBound : range.start,
       endKey: this.#reverse ? range.start : range.end,
       limit,
       version: this.#reads.timestamp,
