@@ -161,7 +161,7 @@ function isUndetermined(error: unknown): boolean {
 
 async function* scanBatches(route: KeyRoute, { range, ts }: ScanRequest): AsyncGenerator<readonly Pair[], void, void> {
   const { client, mode } = route
-  let remaining = route.clientRange(range)
+  let remaining = route.scanRange(range)
   // Without `ts`, each page has a new snapshot, because no safe point would keep GC from overtaking a long scan.
   const limit = mode === 'txn' && ts === undefined ? scanPageSize : undefined
   for (let count = limit; count === limit; ) {

@@ -9,7 +9,7 @@ import {
   type StoreMeta,
   type Timestamp,
 } from '@stratakv/core'
-import { backupMarksPrefix } from '@stratakv/core/internal'
+import { backupMarksPrefix, rangeDeletionsPrefix } from '@stratakv/core/internal'
 import { readRangeDeletions, readRemovedStores, readRollbacks } from '@stratakv/storage'
 import type { BackupMark, ClusterHistory, HistoryBatch, LoggedChange, MarkTime } from './cluster.ts'
 import {
@@ -52,6 +52,11 @@ export class ClientHistory implements ClusterHistory {
 
   get disconnectCount(): number {
     return this.#deps.disconnectCount()
+  }
+
+  async isTikv(): Promise<boolean> {
+    const { records } = this.#deps
+    return records !== undefined && (await records.read(rangeDeletionsPrefix)).length === 0
   }
 
   /** Merges one feed per range. Only the feeds that lag most are read, so each holds back at most one batch. */

@@ -74,7 +74,7 @@ export interface RestoreCluster extends Cluster {
     concurrency: number,
     beforeWrite: (batch: readonly Mutation[]) => Promise<void>,
   ): Promise<void>
-  /** Creates the keyspace unless its name exists, and gives it this config and state. */
+  /** Creates the keyspace unless its name exists, and gives it this config and state. PD may choose another ID. */
   putKeyspace(keyspace: Keyspace): Promise<void>
 }
 
@@ -108,6 +108,8 @@ export interface BackupMark extends MarkTime {
 export interface ClusterHistory {
   /** Increases when a connection to a store breaks. A backup then reads its uncommitted data again. */
   readonly disconnectCount: number
+  /** True if the stores are TiKV's, which record no range deletions and whose change feed skips raw versions. */
+  isTikv(): Promise<boolean>
   /**
    * The changes after `from`. It ends only with an error, such as after `signal` is aborted.
    * @throws BACKUP_SNAPSHOT_LOST, BACKUP_CHANGES_NOT_CAPTURED

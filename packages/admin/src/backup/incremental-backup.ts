@@ -47,6 +47,10 @@ export interface IncrementalTaskOptions extends BackupTaskOptions {
 export async function takeIncrementalBackup(deps: IncrementalDeps, task: IncrementalTaskOptions): Promise<void> {
   const { fs, cluster, history } = deps
   const { directory, since, follow, signal } = task
+  if (await history.isTikv())
+    throw changesNotCapturedError(
+      'that needs StrataKV stores, which record their range deletions. On TiKV, take full backups',
+    )
   const isNew = since === undefined && !(await hasBackup(deps, directory))
   const parent = isNew ? undefined : (since ?? (await readLink(fs, directory)))
   const options = { ...task, scope: await capturedScope(deps, task.scope, parent) }

@@ -1,5 +1,6 @@
 import { keyModeOf, keyspacePrefix } from '@stratakv/api-v2'
 import { ApiVersionMismatchError, type TikvClient } from '@stratakv/client'
+import { boundWithinPrefix } from '@stratakv/client/internal'
 import { type ApiVersionName, concatBytes, emptyBytes, type KeyRange } from '@stratakv/core'
 import type { BackupMode } from './scope.ts'
 
@@ -33,6 +34,12 @@ export class KeyRoute {
   /** The end of all keys with the prefix has the prefix's length, so it becomes unbounded. */
   clientRange({ start, end }: KeyRange): KeyRange {
     return { start: this.clientKey(start), end: this.clientKey(end) }
+  }
+
+  /** Like `clientRange`. With API V2, TiKV rejects a scan whose bounds have different first bytes. */
+  scanRange({ start, end }: KeyRange): KeyRange {
+    const leavesMode = this.#prefix.length === 0 && end[0] !== start[0]
+    return this.clientRange({ start, end: leavesMode ? boundWithinPrefix(start.subarray(0, 1)) : end })
   }
 
   backupKey(key: Uint8Array): Uint8Array {

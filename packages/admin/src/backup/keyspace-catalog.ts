@@ -1,5 +1,6 @@
 import { type PdHttpClient, PdHttpStatusError } from '@stratakv/client/pd-http'
 import type { Keyspace } from './cluster.ts'
+import { restoreTargetError } from './errors.ts'
 import { type PdHttpDeps, withPdRetries } from './pd-http-calls.ts'
 
 interface KeyspacePage {
@@ -37,7 +38,7 @@ export class KeyspaceCatalog {
         if (pdHttp === undefined) throw new PdHttpStatusError(args[1], 404, 'the custom PD has no HTTP API')
         await pdHttp.callV2(...args)
       }
-      if (current === undefined) await call('POST', '/keyspaces/id', { id, name, config })
+      if (current === undefined) await this.#create({ id, name, config })
       else if (!equalConfigs(current.config, config)) {
         const removals = Object.fromEntries(Object.keys(current.config).map((key) => [key, null]))
         await call('PATCH', `/keyspaces/${name}/config`, { config: { ...removals, ...config } })
@@ -46,6 +47,18 @@ export class KeyspaceCatalog {
       for (const next of to < from ? [state] : keyspaceStates.slice(from + 1, to + 1))
         await call('PUT', `/keyspaces/${name}/state`, { state: next.toUpperCase() })
     })
+  }
+
+  /** PD up to 8.5 chooses the ID itself, and PD 6.5 cannot create keyspaces. */
+  async #create({ id, name, config }: Pick<Keyspace, 'id' | 'name' | 'config'>): Promise<void> {
+    const isCreated = (path: string, body: object) =>
+      this.#deps.pdHttp?.callV2('POST', path, body).then(
+        () => true,
+        (error) => (error instanceof PdHttpStatusError && error.status === 404 ? false : Promise.reject(error)),
+      )
+    if ((await isCreated('/keyspaces/id', { id, name, config })) || (await isCreated('/keyspaces', { name, config })))
+      return
+    throw restoreTargetError(`its PD cannot create the keyspace ${name}. Restore one keyspace --into DEFAULT`)
   }
 
   async #list(): Promise<readonly Keyspace[]> {
@@ -60,7 +73,7 @@ export class KeyspaceCatalog {
         token = page.next_page_token
       }
     } catch (error) {
-      // PD before 6.5 has no keyspace API.
+      // PD up to 6.5 has no HTTP API for keyspaces.
       if (error instanceof PdHttpStatusError && error.status === 404) return [defaultKeyspace]
       throw error
     }

@@ -86,7 +86,8 @@ export async function restoreBackup(
 ): Promise<RestoreSummary | undefined> {
   const { cluster } = deps
   const { to, into, policy, confirm, signal } = options
-  const { chain, placement, existing, record, isResumed, firstKey } = await prepareRestore(deps, options)
+  const { chain, place, existing, record, isResumed, firstKey } = await prepareRestore(deps, options)
+  let placement = place(existing)
   const { scope, full } = chain
   const describeKeys = (key: Uint8Array) => describeGroup(key, [...placement.keyspaces, ...existing])
   const notEmpty = (key: Uint8Array) => targetNotEmptyError(`the ${describeKeys(key)} include ${userKeyOf(key)}`)
@@ -97,11 +98,15 @@ export async function restoreBackup(
   await using state = await BackupState.open(deps, chain, { ...options, ranges: rangesOf(full.apiVersion, scope) })
   const backup = summarizeChain(chain)
   const totalBytes = chain.changeCount === 0 && covers(scope, full.scope) ? backup.bytes : undefined
-  const comparison = { segments: placement.segments, expiryShiftSeconds: await expiryShiftOf(cluster, backup), signal }
+  const comparison = { expiryShiftSeconds: await expiryShiftOf(cluster, backup), signal }
   async function* differences(phase: BackupProgress['phase']): AsyncGenerator<readonly Difference[]> {
     const meter = new ProgressMeter(deps, phase, totalBytes)
     const isFinalCheck = phase === 'comparing'
-    for await (const batch of findDifferences({ cluster, meter }, state.read(), { ...comparison, isFinalCheck })) {
+    for await (const batch of findDifferences({ cluster, meter }, state.read(), {
+      ...comparison,
+      segments: placement.segments,
+      isFinalCheck,
+    })) {
       const conflict = batch.find(({ kind }) => kind === 'different' || kind === 'extra')
       if (conflict !== undefined && policy === 'keep' && !isFinalCheck) throw notEmpty(conflict.key)
       yield policy === 'overwrite' ? batch.filter(({ kind }) => kind !== 'extra') : batch
@@ -123,12 +128,18 @@ export async function restoreBackup(
     if (confirm !== undefined && !(await confirm(plan))) return undefined
   }
   await checkTidbIsStopped(cluster, placement.segments)
-  await record.begin({
-    ts: chain.ts,
-    isLatest: to === undefined,
-    ranges: placement.segments.map(({ target }) => target),
-  })
+  const begin = () =>
+    record.begin({ ts: chain.ts, isLatest: to === undefined, ranges: placement.segments.map(({ target }) => target) })
+  await begin()
   for (const { keyspace } of updates) await cluster.putKeyspace(keyspace)
+  if (updates.some(({ isNew }) => isNew)) {
+    // TiKV's PD has chosen the IDs of the new keyspaces itself.
+    placement = place(await cluster.keyspaces())
+    const key = policy === 'keep' && !isResumed ? await firstKeyIn(cluster, placement.segments) : undefined
+    if (key !== undefined) throw notEmpty(key)
+    await begin()
+  }
+
   await using writer = new RestoreWriter(deps, options)
   const written = await countKeys(differences('restoring'), describeKeys, (batch) => writer.add(batch))
   await writer.flush()
@@ -164,9 +175,10 @@ async function prepareRestore(deps: RestoreDeps, options: RestoreTaskOptions) {
     const chain = { ...whole, scope, keyspaces, missing }
     if (scope.owner !== undefined && missing.length > 0)
       throw incompleteError(describeMissing(chain), 'Nothing was written')
-    const placement = placeKeys({ ...chain, apiVersion }, { apiVersion: cluster.apiVersion, keyspaces: existing, into })
-    const firstKey = await firstKeyIn(cluster, placement.segments)
-    return { chain, placement, existing, record, isResumed: unfinished?.ts === chain.ts, firstKey }
+    const place = (inTarget: readonly Keyspace[]) =>
+      placeKeys({ ...chain, apiVersion }, { apiVersion: cluster.apiVersion, keyspaces: inTarget, into })
+    const firstKey = await firstKeyIn(cluster, place(existing).segments)
+    return { chain, place, existing, record, isResumed: unfinished?.ts === chain.ts, firstKey }
   }
   // A followed backup has grown since the interruption. If it follows the target, its end even has the half-restored state.
   if (to === undefined && unfinished?.isLatest && unfinished.ts < requested.ts) {

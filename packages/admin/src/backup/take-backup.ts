@@ -20,7 +20,7 @@ import { captureChanges } from './capture-changes.ts'
 import { type ChangeLog, ChangeLogWriter, readChangeLog } from './change-log.ts'
 import type { Cluster, ClusterHistory } from './cluster.ts'
 import { DataFileWriter, readDataFile } from './data-file.ts'
-import { BackupCorruptedError, backupDirectoryError, backupResumeError } from './errors.ts'
+import { BackupCorruptedError, backupDirectoryError, backupResumeError, changesNotCapturedError } from './errors.ts'
 import { clip, nextKey } from './key-ranges.ts'
 import {
   type DataFileEntry,
@@ -38,7 +38,7 @@ import {
 } from './manifest.ts'
 import { isDataError, liveRangesOf, mayOmitKeyspaces, rangesOfOwner } from './missing-keyspaces.ts'
 import type { Pair } from './pair-checksum.ts'
-import { modesOf, type Scope } from './scope.ts'
+import { modesOf, rangesOf, type Scope } from './scope.ts'
 
 export interface BackupDeps {
   readonly fs: BackupStorage
@@ -104,6 +104,7 @@ export const fileBytesLimits = { min: MiB(1), max: GiB(4) } as const
 export async function takeBackup(deps: BackupDeps, options: BackupTaskOptions): Promise<Manifest> {
   const { fs } = deps
   const { directory } = options
+  await checkRawSnapshotIsPossible(deps, options)
   await createDurableDirectory(fs, directory)
   const lock = await fs.lock(`${directory}/${lockFileName}`)
   try {
@@ -113,6 +114,20 @@ export async function takeBackup(deps: BackupDeps, options: BackupTaskOptions): 
   } finally {
     await lock.release()
   }
+}
+
+/** @throws BACKUP_CHANGES_NOT_CAPTURED */
+async function checkRawSnapshotIsPossible(
+  { cluster, history }: BackupDeps,
+  { scope, consistent = true }: BackupTaskOptions,
+) {
+  const range = rangesOf(cluster.apiVersion, scope).find(({ start }) => keyModeOf(start) === 'raw')
+  if (!consistent || cluster.apiVersion !== 'V2' || range === undefined || !(await history?.isTikv())) return
+  for await (const pairs of cluster.scan({ range, withExpiry: false }))
+    if (pairs.length > 0)
+      throw changesNotCapturedError(
+        'a snapshot of raw keys needs StrataKV stores. On TiKV, pass --no-consistent or --txn',
+      )
 }
 
 /**

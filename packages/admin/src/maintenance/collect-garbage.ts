@@ -3,10 +3,19 @@ import {
   composeTimestamp,
   type MethodDefinition,
   physicalMs,
+  RpcStatusError,
+  rpcStatus,
   sleep,
   type Timestamp,
 } from '@stratakv/core'
-import { builtInGcCaller, checkArgument, externalGcMarkerKey, is, tidbGcMarker } from '@stratakv/core/internal'
+import {
+  builtInGcCaller,
+  checkArgument,
+  externalGcMarkerKey,
+  is,
+  tidbGcMarker,
+  tidbServersPrefix,
+} from '@stratakv/core/internal'
 import { collectGarbageMethod, maxSafePointAgeMs, reclaimSpaceMethod } from '@stratakv/storage'
 import { AdminError } from '../admin-error.ts'
 import { type RemoteCluster, remoteClusterCheck } from '../backup/cluster-connection.ts'
@@ -33,6 +42,7 @@ export interface GcOptions {
 }
 
 const optionsCheck = is.options<GcOptions>({ keepSeconds: is.integer(0), confirm: is.function })
+const probeTimeoutMs = 5000
 const storeTimeoutMs = 24 * 3600_000
 /** As long as the stores keep their own limit for TiDB. */
 const tidbLimitTtlSeconds = 3600
@@ -43,12 +53,13 @@ const tidbLimitTtlSeconds = 3600
  * least 10 s, and can be repeated after an interruption.
  *
  * @returns the plan that was carried out, or `undefined` if `options.confirm` has declined
- * @throws InvalidArgumentError, ADMIN_GC_INCOMPLETE if a store has not finished, or an error of the client
+ * @throws InvalidArgumentError, ADMIN_GC_UNSUPPORTED on TiKV, ADMIN_GC_INCOMPLETE if a store has not finished, or an error of the client
  */
 export async function collectGarbage(cluster: RemoteCluster, options: GcOptions = {}): Promise<GcPlan | undefined> {
   checkArgument('cluster', cluster, remoteClusterCheck)
   checkArgument('options', options, optionsCheck)
   await using connection = connectAdmin(cluster)
+  await checkStoresCanCollect(connection)
   const planned = await planGc(connection, options.keepSeconds ?? 0)
   if (options.confirm !== undefined && !(await options.confirm(planned))) return undefined
   const plan = planned.safePoint > planned.previousSafePoint ? await advanceSafePoint(connection, planned) : planned
@@ -65,6 +76,25 @@ export async function collectGarbage(cluster: RemoteCluster, options: GcOptions 
       `the safe point has advanced, but not all stores have freed their space: ${[...failures].join('; ')}`,
     )
   return plan
+}
+
+/** A store that is down does not stop the others from freeing their space. @throws ADMIN_GC_UNSUPPORTED */
+async function checkStoresCanCollect({ placementDriver, rpc }: AdminConnection): Promise<void> {
+  const stores = await placementDriver.stores({ includeTombstones: false })
+  const probes = stores.map(({ address }) =>
+    rpc.unary(address, collectGarbageMethod, 0n, { timeoutMs: probeTimeoutMs }),
+  )
+  const errors = (await Promise.allSettled(probes)).flatMap((probe) =>
+    probe.status === 'rejected' ? [probe.reason] : [],
+  )
+
+  if (errors.some((error) => error instanceof RpcStatusError && error.status === rpcStatus.unimplemented))
+    throw new AdminError(
+      'ADMIN_GC_UNSUPPORTED',
+      'this needs StrataKV stores with the module gc, and nothing was changed. On TiKV, leave GC to TiDB, or call `gc` of @stratakv/client',
+    )
+  if (errors.length === stores.length)
+    throw new AdminError('ADMIN_GC_UNSUPPORTED', `no store accepts the request, and nothing was changed: ${errors[0]}`)
 }
 
 async function planGc({ placementDriver, pdHttp, client }: AdminConnection, keepSeconds: number): Promise<GcPlan> {
@@ -87,7 +117,9 @@ async function planGc({ placementDriver, pdHttp, client }: AdminConnection, keep
     if (id !== 'gc_worker' && id !== builtInGcServiceId) limit(BigInt(timestamp), `the service safe point of "${id}"`)
   if (safePoint < previousSafePoint) safePoint = previousSafePoint
   const [marker] = await placementDriver.records.read(externalGcMarkerKey)
-  const manager = marker === undefined ? 'built-in' : marker.text === tidbGcMarker ? 'tidb' : 'application'
+  // Upstream PD writes no marker.
+  const hasTidb = marker?.text === tidbGcMarker || (await placementDriver.records.read(tidbServersPrefix)).length > 0
+  const manager = hasTidb ? 'tidb' : marker === undefined ? 'built-in' : 'application'
   return {
     previousSafePoint,
     safePoint,

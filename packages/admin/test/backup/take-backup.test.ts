@@ -83,6 +83,7 @@ describe('a backup', () => {
       }
     }
     const history: ClusterHistory = {
+      isTikv: async () => false,
       get disconnectCount() {
         return Math.floor(readCount / 50)
       },
