@@ -8,6 +8,7 @@ import { type BuiltPrograms, ClientPrograms, type Language, type Toolchain } fro
 import { clientSuites, type Suite } from './client-suites.ts'
 import { etcdClientSuite } from './etcd/clients.ts'
 import { etcdDifferentialSuite } from './etcd/differential.ts'
+import { filesystemSuites } from './filesystem-suites.ts'
 import { forwardingSuites } from './forwarding.ts'
 import { etcdToolchain, goToolchain } from './go-toolchain.ts'
 import { javaToolchain } from './java-toolchain.ts'
@@ -17,6 +18,7 @@ import { machineKillSuites } from './machine-kills.ts'
 import { opendalSuite } from './opendal-suite.ts'
 import { pessimisticClusterSuites } from './pessimistic-cluster-suites.ts'
 import { plannedRestartSuites } from './planned-restarts.ts'
+import { pythonSuites, pythonToolchain } from './python-suites.ts'
 import { raftEngineSuites } from './raft-engine/suite.ts'
 import { raftEngineToolchain } from './raft-engine-toolchain.ts'
 import { rollingRestartSuites } from './rolling-restarts.ts'
@@ -30,6 +32,8 @@ const suites: readonly Suite[] = [
   ...apiVersionSuites,
   ...accessSuites,
   opendalSuite,
+  ...pythonSuites,
+  ...filesystemSuites,
   ...pessimisticClusterSuites,
   ...staleReadSuites,
   ...ycsbSuites,
@@ -45,7 +49,14 @@ const suites: readonly Suite[] = [
 ]
 
 const conformanceDir = fileURLToPath(new URL('..', import.meta.url))
-const toolchains: readonly Toolchain[] = [goToolchain, rustToolchain, javaToolchain, raftEngineToolchain, etcdToolchain]
+const toolchains: readonly Toolchain[] = [
+  goToolchain,
+  rustToolchain,
+  javaToolchain,
+  pythonToolchain,
+  raftEngineToolchain,
+  etcdToolchain,
+]
 
 /**
  * Number of suites that run concurrently with `--fast`. Concurrency helps because clients mostly wait for timeouts,

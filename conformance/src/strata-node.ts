@@ -104,8 +104,11 @@ export class StrataNode {
   private async writeConfig(): Promise<void> {
     const server = `addr = "${this.storeAddress}"\nstatus-addr = "${this.statusAddress}"\n`
     // A table can appear only once.
-    const [, more = '', config] = /^(?:\[server\]\n([^[]*))?(.*)/s.exec(this.options.config ?? '')!
-    await writeFile(this.configPath, `[server]\n${server}${more}[embedded-pd]\naddr = "${this.pdAddress}"\n${config}`)
+    const [, topLevel, more = '', config] = /^([^[]*)(?:\[server\]\n([^[]*))?(.*)/s.exec(this.options.config ?? '')!
+    await writeFile(
+      this.configPath,
+      `${topLevel}[server]\n${server}${more}[embedded-pd]\naddr = "${this.pdAddress}"\n${config}`,
+    )
   }
 
   private arguments(): string[] {

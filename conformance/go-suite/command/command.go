@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 	"stratakv/conformance/go-suite/bank"
 	"stratakv/conformance/go-suite/counters"
+	"stratakv/conformance/go-suite/filesystem"
 	"stratakv/conformance/go-suite/isolation"
 	"stratakv/conformance/go-suite/journal"
 	"stratakv/conformance/go-suite/probe"
@@ -31,6 +32,8 @@ const usage = `usage: PROGRAM COMMAND --pd HOST:PORT [flags]
   bank             money moves between contended accounts, and leaders change every second
   counters         two processes increment shared counters; nothing may be lost
   counters-worker  one of these processes
+  large-scans      eight concurrent scans, each of all records in one page
+  contention       one-phase commits and reads of one key
   verify           scan go-ycsb's table: count and contents
   journal-write    write until SIGTERM, and keep a journal of what was acknowledged
   journal-check    find every acknowledged write
@@ -103,6 +106,10 @@ func Main(rev revision.Revision) {
 		os.Exit(counters.Run(counters.Options{PD: *pd, Workers: []string{self, *worker}, Seconds: *seconds}, rev))
 	case "counters-worker":
 		orExit(counters.Work(*pd, *mode, *seconds, *seed, rev))
+	case "large-scans":
+		os.Exit(filesystem.RunScans(*pd, *mode, shape.RecordCount, shape.FieldBytes, api, rev))
+	case "contention":
+		os.Exit(filesystem.RunContention(*pd, shape.RecordCount, api, rev))
 	case "verify":
 		os.Exit(ycsbtable.Run(*pd, *mode, api, rev, shape))
 	case "journal-write":

@@ -1,0 +1,70 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { encodeBytes } from '@stratakv/wasm'
+import { serverConfig, splitRegions } from './api-mode.ts'
+import { ProgramFailedError, runProgram } from './child-program.ts'
+import type { Toolchain } from './client-programs.ts'
+import { runChecks, type Suite, withFreshNode } from './client-suites.ts'
+
+/** `tikv-client` has wheels for this version only. */
+const interpreter = 'python3.11'
+const timeoutMs = 10 * 60_000
+const guide = new URL('../../docs/guides/tikv-for-development.md', import.meta.url)
+
+async function run(command: string, ...args: string[]): Promise<string> {
+  const { code, lines } = await runProgram(command, args, timeoutMs)
+  if (code !== 0) throw new ProgramFailedError(command, lines.slice(-20).join('\n'))
+  return lines.join('\n')
+}
+
+/** Installs the wheels that `python-suite/requirements.txt` pins into a virtual environment. */
+export const pythonToolchain: Toolchain = {
+  language: 'python',
+  installHint: 'install Python 3.11 with its venv module to run the Python clients',
+  find: () =>
+    run(interpreter, '--version').then(
+      (version) => ({ version }),
+      () => ({ missing: `no ${interpreter} on the PATH` }),
+    ),
+  async build(conformanceDir) {
+    const [environment, sources] = [join(conformanceDir, '.bin', 'python'), join(conformanceDir, 'python-suite')]
+    const command = join(environment, 'bin', 'python')
+    await run(interpreter, '-m', 'venv', environment)
+    await run(command, '-m', 'pip', 'install', '--only-binary', ':all:', '-r', join(sources, 'requirements.txt'))
+    return { python: { command, args: [join(sources, 'checks.py')] } }
+  },
+}
+
+/** @param exampleText selects an example of the guide, which runs after the checks */
+function pythonSuite(name: string, mode: 'raw' | 'txn', exampleText?: string): Suite {
+  return {
+    name,
+    languages: ['python'],
+    run: ({ programs, reporter }) =>
+      withFreshNode(
+        reporter,
+        name,
+        async ({ pdAddress }) => {
+          const keys = ['k100', 'k200'].map((key) => Buffer.from(key))
+          await splitRegions(pdAddress, mode === 'raw' ? keys : keys.map((key) => encodeBytes(key)))
+          const python = programs.get('python')
+          await runChecks(reporter, name, python, [name, pdAddress])
+          if (exampleText === undefined) return
+
+          const examples = [...(await readFile(guide, 'utf8')).matchAll(/^python3\S* -c '([^']+)'/gm)].map(
+            ([, code]) => code!,
+          )
+          const code = examples.find((each) => each.includes(exampleText))!.replace('127.0.0.1:2379', pdAddress)
+          const output = await run(python.command, '-c', code)
+          reporter[output.includes("b'Ulm'") ? 'pass' : 'fail'](`${name}/guide`, output)
+        },
+        mode === 'raw' ? { config: serverConfig({ version: 'v1ttl' }) } : {},
+      ),
+  }
+}
+
+export const pythonSuites: readonly Suite[] = [
+  pythonSuite('tikv-python', 'raw', 'tikv.RawClient'),
+  pythonSuite('tikv-client-raw', 'raw'),
+  pythonSuite('tikv-client-txn', 'txn', 'TransactionClient'),
+]
