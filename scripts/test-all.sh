@@ -21,6 +21,14 @@ check_portable() {
   NODE_OPTIONS="--require \"$PWD/test/without-rocksdb.cjs\"" npx vitest run packages/kv/ packages/server/test/embedded &&
     check_chaos --sqlite 1 && check_power --sqlite 1
 }
+# The suites of `kv` and of full backups, against the rules of TiKV.
+check_strict() {
+  local version files
+  files=$(grep -lE '\bopen(Database|Queue)\(' packages/kv/test/*.test.ts)
+  # shellcheck disable=SC2086
+  for version in 1 2; do STRATA_STRICT=$version npx vitest run $files || return; done
+  STRATA_STRICT=2 npx vitest run packages/admin/test/backup/{backup-api,live,whole-cluster}.test.ts
+}
 check_clients() { node conformance/dist/main.js --fast; }
 # Exits with 77 without TIDB_SERVER.
 check_tidb() { node conformance/dist/tidb/main.js; }
@@ -50,7 +58,7 @@ check_benchmarks() {
   for name in $names; do node bench/dist/main.js "$name" --quick || return; done
 }
 
-steps=(lint unused tests packages applications platforms api workflows native release raft-scenarios sim fuzz chaos power portable clients tidb docs browser benchmarks generated)
+steps=(lint unused tests packages applications platforms api workflows native release raft-scenarios sim fuzz chaos power portable strict clients tidb docs browser benchmarks generated)
 [ $# -gt 0 ] || set -- "${steps[@]}"
 for name in "$@"; do
   declare -F "check_$name" >/dev/null || { echo "unknown step $name; the steps are: ${steps[*]}" >&2; exit 2; }

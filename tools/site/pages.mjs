@@ -61,6 +61,7 @@ const howToGuides = {
     'frameworks',
     'adapters',
     'testing',
+    'tikv-for-development',
     'scaling-out',
     'tidb',
   ],

@@ -1,5 +1,5 @@
 /**
- * A module that injects RPC and disk faults into a StrataKV node, for tests.
+ * Modules for tests: one injects RPC and disk faults into a StrataKV node, and one makes it as strict as TiKV.
  *
  * @packageDocumentation
  * @example
@@ -22,3 +22,4 @@ export type {
 } from './fault-rule.ts'
 export type { ActiveFault } from './fault-table.ts'
 export type { Faults, FreezeTarget } from './node-faults.ts'
+export { type StrictMode, strictMode } from './strict/strict-mode.ts'

@@ -2,6 +2,7 @@ import { type Clock, systemClock } from '@stratakv/core'
 import { type OpenOptions, open } from '@stratakv/kv'
 import { StorageNode } from '@stratakv/server'
 import { onTestFinished } from 'vitest'
+import { modulesUnderTest, strictApiVersion } from '../../../test/strict/environment.ts'
 
 /** Opens a database in memory, on a node whose wall clock, and with it PD's clock, the test can advance. */
 export async function openDatabase(options: OpenOptions = {}) {
@@ -13,7 +14,8 @@ export async function openDatabase(options: OpenOptions = {}) {
     after: (delayMs, callback) => system.after(delayMs, callback),
   }
   const node = await StorageNode.open({
-    config: { 'storage.engine': 'memory', 'storage.api-version': 2, 'gc.enable': false },
+    config: { 'storage.engine': 'memory', 'storage.api-version': strictApiVersion ?? 2, 'gc.enable': false },
+    ...modulesUnderTest(),
     parts: { clock: () => clock },
   })
   const db = await open(node, { sweepIntervalMs: Number.POSITIVE_INFINITY, ...options })

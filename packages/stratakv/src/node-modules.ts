@@ -5,6 +5,7 @@ import { accessControl } from '@stratakv/access-control'
 import { coprocessor } from '@stratakv/coprocessor'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { dashboard } from '@stratakv/dashboard'
+import { strictMode } from '@stratakv/fault-injection'
 import { keyspaceControl } from '@stratakv/keyspace-control'
 import { defaultModules, type Module, type StorageNodeOptions } from '@stratakv/server'
 import { type ProfilerOptions, profiler, statusServer } from '@stratakv/status-server'
@@ -29,6 +30,11 @@ export function standardModules(profilerOptions?: ProfilerOptions): Module[] {
     profiler(profilerOptions),
     dashboard(),
   ]
+}
+
+/** Adds the module of `--strict`, which must be the last. */
+export function withStrictMode(modules: readonly Module[], isStrict: boolean | undefined): Module[] {
+  return isStrict ? [...modules, strictMode()] : [...modules]
 }
 
 /** The repeatable option `--plugin`. */

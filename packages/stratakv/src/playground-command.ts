@@ -8,7 +8,7 @@ import { CommandError } from './command-error.ts'
 import { addFaultFlags, type FaultFlags, parseFaultFlags } from './fault-flags.ts'
 import { flagValueError, parseIntegerFlag } from './flag-value.ts'
 import { type ConfigValues, nodeConfig } from './node-flags.ts'
-import { standardModules } from './node-modules.ts'
+import { standardModules, withStrictMode } from './node-modules.ts'
 import { preparePlaygroundAccess } from './playground-access.ts'
 import { PlaygroundTidb } from './playground-tidb.ts'
 import { runCluster } from './run-cluster.ts'
@@ -21,6 +21,7 @@ interface PlaygroundFlags extends FaultFlags {
   readonly processes?: boolean
   readonly tidb?: string
   readonly accessControl?: boolean
+  readonly strict?: boolean
   readonly basePort?: string
   readonly config?: string
   readonly logLevel?: string
@@ -59,6 +60,7 @@ export function playgroundCommand(): Command {
       '--access-control',
       'create certificates, and use API V2 with access control, an administrator and one application',
     )
+    .option('--strict', "follow the rules of TiKV and PD 6.5 to 8.5, and hide StrataKV's extensions")
     .option('--memory', 'keep all data in memory')
     .option(
       '--base-port <port>',
@@ -85,6 +87,8 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
     if (flags.memory && flags.dir !== undefined) {
       throw flagValueError('--dir', flags.dir, 'either --dir or --memory, not both')
     }
+    if (flags.strict && flags.accessControl)
+      throw new CommandError('STRATAKV_FLAG_CONFLICT', '--strict excludes --access-control, which TiKV does not have')
     if (flags.tidb === '') throw flagValueError('--tidb', flags.tidb, 'the path of a tidb-server binary')
     if (flags.dir !== undefined) return runIn(flags.dir, flags.dir, flags, storeCount)
     if (flags.memory && flags.tidb === undefined && !flags.accessControl)
@@ -145,7 +149,7 @@ async function runIn(
     throw new CommandError('STRATAKV_FLAG_CONFLICT', '--tidb does not support TLS: start tidb-server yourself')
   tidb?.checkStoreVersion(config['server.advertise-version'])
   if (!isCluster) {
-    const composition = { parts: {}, schedulers: [], modules: standardModules() }
+    const composition = { parts: {}, schedulers: [], modules: withStrictMode(standardModules(), flags.strict) }
     return runNode({ checkedConfig, composition, dataLocation, faults, tidb, onServe: access?.setUp })
   }
   const dataDir = config['storage.data-dir']
@@ -159,6 +163,7 @@ async function runIn(
     pdDirectory: `${dataDir}/pd`,
     dataLocation,
     useProcesses,
+    isStrict: flags.strict ?? false,
     faults,
     tidb,
     onServe: access?.setUp,

@@ -13,7 +13,7 @@ import {
 import { embeddedPdOf } from '@stratakv/server/internal'
 import { toFaultArguments } from './fault-flags.ts'
 import { formatImplementations, type Implementations } from './implementation-lines.ts'
-import { standardModules } from './node-modules.ts'
+import { standardModules, withStrictMode } from './node-modules.ts'
 import type { PlaygroundTidb } from './playground-tidb.ts'
 import { ProgressLine } from './progress-line.ts'
 import { openLog, printBanner, type RunNodeOptions, waitForStopSignal } from './run-node.ts'
@@ -36,6 +36,7 @@ export interface RunClusterOptions {
   readonly useProcesses: boolean
   /** Fault injection settings for all stores (not PD). If undefined, fault injection is disabled. */
   readonly faults: FaultOptions | undefined
+  readonly isStrict: boolean
   /** Started after the stores, and stopped before them. */
   readonly tidb: PlaygroundTidb | undefined
   /** See `RunNodeOptions.onServe`. */
@@ -76,7 +77,9 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
   const progress = new ProgressLine(process.stderr, systemClock())
   // PD needs its own profiler only if the stores run in child processes. An in-process store already profiles this
   // whole process, including PD.
-  const modules = standardModules().filter(({ name }) => options.useProcesses || name !== 'profiler')
+  const modules = withStrictMode(standardModules(), options.isStrict).filter(
+    ({ name }) => options.useProcesses || name !== 'profiler',
+  )
   const { keys } = configSchema(modules)
   const pdConfig = Object.fromEntries(Object.entries(config).filter(([key]) => keys.has(key)))
   const directory = config['storage.engine'] === 'memory' ? undefined : options.pdDirectory
@@ -99,8 +102,8 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
       }
       runningStores.push(
         await (options.useProcesses
-          ? startInChildProcess(storeName(index + 1), storeConfig, logger, options.faults)
-          : startInProcess({ config: storeConfig, logger }, runningStores[0]?.node, options.faults)),
+          ? startInChildProcess(storeName(index + 1), storeConfig, logger, options)
+          : startInProcess({ config: storeConfig, logger }, runningStores[0]?.node, options)),
       )
     }
     await waitForReplication(pd, options.stores.length, progress, () => isStopRequested)
@@ -131,11 +134,11 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
 async function startInProcess(
   options: StorageNodeOptions,
   firstNode: StorageNode | undefined,
-  faults: FaultOptions | undefined,
+  { faults, isStrict }: RunClusterOptions,
 ): Promise<RunningStore> {
   const modules = [
     ...(faults ? [faultInjection(faults)] : []),
-    ...standardModules(firstNode && { sharedWith: firstNode }),
+    ...withStrictMode(standardModules(firstNode && { sharedWith: firstNode }), isStrict),
   ]
   const node = await StorageNode.open({ ...options, modules, defaultApiVersion: 1 })
   try {
@@ -158,14 +161,14 @@ async function startInChildProcess(
   name: string,
   config: Config,
   logger: Logger,
-  faults: FaultOptions | undefined,
+  { faults, isStrict }: RunClusterOptions,
 ): Promise<RunningStore> {
   const store = new SupervisedStore(
     { clock: systemClock(), logger },
     {
       name,
       config: configSchema(standardModules()).toToml(config),
-      flags: toFaultArguments(faults),
+      flags: [...toFaultArguments(faults), ...(isStrict ? ['--strict'] : [])],
       isRestartable: config['storage.engine'] !== 'memory',
       maxStopMs: config['server.graceful-shutdown-timeout'] + closeTimeoutMs,
     },

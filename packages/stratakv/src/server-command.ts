@@ -5,7 +5,7 @@ import { Command, Option } from 'commander'
 import { addFaultFlags, type FaultFlags, parseFaultFlags, toFaultArguments } from './fault-flags.ts'
 import { addFlagAliases, appendToList, checkDataDirFlag, checkMetricsAddrFlag, parseLabelsFlag } from './flag-value.ts'
 import { nodeConfig } from './node-flags.ts'
-import { loadPlugins, pluginError, pluginOption } from './node-modules.ts'
+import { loadPlugins, pluginError, pluginOption, withStrictMode } from './node-modules.ts'
 import { runAndExit, runNode } from './run-node.ts'
 import { lastStoreCount } from './supervisor/machine-directory.ts'
 import { runMachine } from './supervisor/run-machine.ts'
@@ -34,6 +34,7 @@ interface ServerFlags extends FaultFlags {
   readonly logFormat?: string
   readonly logFile?: string
   readonly stores?: string
+  readonly strict?: boolean
   readonly supervised?: boolean
   readonly pdMemberId?: string
   readonly onlineConfig?: string
@@ -44,6 +45,7 @@ const configKeyByFlag: Record<
   Exclude<
     keyof ServerFlags,
     | keyof FaultFlags
+    | 'strict'
     | 'config'
     | 'plugin'
     | 'memory'
@@ -129,7 +131,7 @@ export function serverCommand(): Command {
     log: 'log-level',
   })
   // Hidden flags: a supervisor passes them to the stores that it starts with this command.
-  return addFaultFlags(command, true)
+  return addFaultFlags(command.addOption(new Option('--strict').hideHelp()), true)
 }
 
 function runServer(flags: ServerFlags): Promise<void> {
@@ -147,7 +149,8 @@ function runServer(flags: ServerFlags): Promise<void> {
       'pd.endpoints': flags.configCheck && flags.pdEndpoints === '' ? undefined : flags.pdEndpoints?.split(','),
       'embedded-pd.join': flags.join?.split(','),
     }
-    const composition = await loadPlugins(flags.plugin)
+    const plugins = await loadPlugins(flags.plugin)
+    const composition = { ...plugins, modules: withStrictMode(plugins.modules, flags.strict) }
     const checkedConfig = nodeConfig({
       modules: composition.modules,
       file: flags.config,
@@ -184,6 +187,7 @@ function runServer(flags: ServerFlags): Promise<void> {
       ...(flags.plugin ?? []).flatMap((path) => ['--plugin', path]),
       ...(configFile === undefined ? [] : ['--online-config', configFile]),
       ...toFaultArguments(faults),
+      ...(flags.strict ? ['--strict'] : []),
     ]
     await runMachine({ checkedConfig, composition, configFile, storeCount, storeFlags })
   })

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ConfigInput, StorageNode } from '@stratakv/server'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { modulesUnderTest } from '../../../../test/strict/environment.ts'
 import { backUpCluster, inspectDataDirectory, restoreCluster, verifyBackup } from '../../src/index.ts'
 
 let directory: string
@@ -12,7 +13,7 @@ beforeEach(async () => {
 afterEach(() => rm(directory, { recursive: true }))
 
 const open = (config: ConfigInput = {}) =>
-  StorageNode.open({ defaultApiVersion: 1, config: { 'storage.engine': 'memory', ...config } })
+  StorageNode.open({ ...modulesUnderTest(), defaultApiVersion: 1, config: { 'storage.engine': 'memory', ...config } })
 
 it('backs up and restores nodes that have no ports, and takes the TTL setting from the node', async () => {
   await using source = await open({ 'storage.enable-ttl': true })

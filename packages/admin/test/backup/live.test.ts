@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,6 +10,7 @@ import { createNodeFileSystem } from '@stratakv/file-io'
 import { StorageNode } from '@stratakv/server'
 import { seededRandom } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { modulesUnderTest } from '../../../../test/strict/environment.ts'
 import { readChain } from '../../src/backup/backup-chain.ts'
 import type { ClientCluster } from '../../src/backup/client-cluster.ts'
 import { connectCluster } from '../../src/backup/cluster-connection.ts'
@@ -30,6 +32,7 @@ interface Served extends AsyncDisposable {
 
 async function serve(): Promise<Served> {
   const node = await StorageNode.open({
+    ...modulesUnderTest(),
     defaultApiVersion: 1,
     config: {
       'storage.engine': 'memory',

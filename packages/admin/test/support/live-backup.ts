@@ -1,6 +1,7 @@
 import type { Timestamp } from '@stratakv/core'
 import { type Config, StorageNode } from '@stratakv/server'
 import { expect, onTestFinished } from 'vitest'
+import { modulesUnderTest } from '../../../../test/strict/environment.ts'
 import { type BackupOptions, backUpCluster, type RestoreOptions, restoreCluster } from '../../src/index.ts'
 
 const decoder = new TextDecoder()
@@ -8,6 +9,7 @@ const decoder = new TextDecoder()
 /** An API V2 node whose change feed is fast. */
 export function openNode(config: Partial<Config> = {}): Promise<StorageNode> {
   return StorageNode.open({
+    ...modulesUnderTest(),
     config: {
       'storage.engine': 'memory',
       'storage.api-version': 2,

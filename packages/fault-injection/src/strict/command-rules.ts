@@ -1,0 +1,108 @@
+import { type ApiVersionName, KeyModeError, type KeyRange, type Region, type RegionId } from '@stratakv/core'
+import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
+import type { CommandHandler, CommandInterceptors } from '@stratakv/server'
+import type { ReportRule, strictRules } from './rules.ts'
+
+export interface CommandRulesDeps {
+  readonly report: ReportRule
+  apiVersion(): ApiVersionName
+  regionById(id: RegionId): Region | undefined
+}
+
+interface Bounds {
+  readonly startKey: Uint8Array
+  readonly endKey: Uint8Array
+}
+
+/** Responds as TiKV would. Where TiKV would crash or write something else than was requested, the request is rejected. */
+export function commandRules({ report, apiVersion, regionById }: CommandRulesDeps): CommandInterceptors {
+  const rangeError = (command: string, ranges: readonly Bounds[]) => {
+    const invalid = apiVersion() === 'V2' ? ranges.map(toRange).find((range) => !hasOneMode(command, range)) : undefined
+    if (invalid === undefined) return undefined
+    report('range-mode', command)
+    return new KeyModeError(command, 'V2', invalid).message
+  }
+  const rejectIf =
+    <Req>(rule: keyof typeof strictRules, command: string, applies: (request: Req) => boolean) =>
+    <Res>(next: CommandHandler<Req, Res>): CommandHandler<Req, Res> =>
+    (request, call) =>
+      applies(request) ? call.reject(report(rule, command)) : next(request, call)
+
+  return {
+    kvScan: (next) => (request, call) => {
+      const error = rangeError('scan', [request])
+      if (error !== undefined) return scanError(error)
+      const isInFirstRegion = !regionById(request.context?.regionId ?? 0)?.startKey.length
+      if (request.startKey.length > 0 || (isInFirstRegion && !request.reverse)) return next(request, call)
+
+      const text = report('scan-start', 'scan')
+      return request.reverse ? next({ ...request, limit: 0 }, call) : scanError(`InvalidReqRange: ${text}`)
+    },
+    rawScan: (next) => (request, call) => {
+      const error = rangeError('raw_scan', [request])
+      if (error !== undefined) return kvrpcpb.RawScanResponse.create({ kvs: scanError(error).pairs })
+      if (request.startKey.length > 0 || !request.reverse) return next(request, call)
+
+      report('scan-start', 'raw_scan')
+      return next({ ...request, limit: 0 }, call)
+    },
+    rawBatchScan: (next) => (request, call) => {
+      const error = rangeError('raw_batch_scan', request.ranges)
+      return error ? kvrpcpb.RawBatchScanResponse.create({ kvs: scanError(error).pairs }) : next(request, call)
+    },
+    rawChecksum: (next) => (request, call) => {
+      const error = rangeError('raw_checksum', request.ranges)
+      return error ? kvrpcpb.RawChecksumResponse.create({ error }) : next(request, call)
+    },
+    kvDeleteRange: (next) => (request, call) => {
+      const error = rangeError('delete_range', [request])
+      return error ? kvrpcpb.DeleteRangeResponse.create({ error }) : next(request, call)
+    },
+    rawDeleteRange: (next) => (request, call) => {
+      const error = rangeError('raw_delete_range', [request])
+      return error ? kvrpcpb.RawDeleteRangeResponse.create({ error }) : next(request, call)
+    },
+    kvPessimisticRollback: (next) => (request, call) => {
+      if (request.keys.length > 0) return next(request, call)
+      report('rollback-keys', 'pessimistic_rollback')
+      return kvrpcpb.PessimisticRollbackResponse.create()
+    },
+    rawGetKeyTTL: rejectIf<kvrpcpb.RawGetKeyTTLRequest>(
+      'ttl-disabled',
+      'raw_get_key_ttl',
+      ({ context }) => apiVersion() === 'V1' && !context?.apiVersion,
+    ),
+    unsafeDestroyRange: rejectIf<kvrpcpb.UnsafeDestroyRangeRequest>(
+      'unbounded-destroy',
+      'unsafe_destroy_range',
+      ({ startKey, endKey }) => startKey.length === 0 || endKey.length === 0,
+    ),
+    kvPrewrite: rejectIf<kvrpcpb.PrewriteRequest>(
+      'pessimistic-actions',
+      'prewrite',
+      ({ forUpdateTs, pessimisticActions, mutations }) =>
+        forUpdateTs !== 0n && pessimisticActions.length < mutations.length,
+    ),
+    rawCompareAndSwap: rejectIf<kvrpcpb.RawCASRequest>(
+      'cas-delete',
+      'raw_compare_and_swap',
+      (request) => request.delete,
+    ),
+    rawCoprocessor: rejectIf<kvrpcpb.RawCoprocessorRequest>('unknown-call', 'raw_coprocessor', () => true),
+  }
+}
+
+function toRange({ startKey, endKey }: Bounds): KeyRange {
+  return { start: startKey, end: endKey }
+}
+
+/** TiKV checks transactional bounds after encoding them, so only a raw bound can be a single byte. */
+function hasOneMode(command: string, { start, end }: KeyRange): boolean {
+  if (start.length === 0) return false
+  return end[0] === start[0] || (command.startsWith('raw') && end.length === 1 && end[0] === start[0]! + 1)
+}
+
+function scanError(abort: string): kvrpcpb.ScanResponse {
+  const error = kvrpcpb.KeyError.create({ abort })
+  return kvrpcpb.ScanResponse.create({ error, pairs: [kvrpcpb.KvPair.create({ error })] })
+}
