@@ -74,6 +74,8 @@ export interface RangeScan {
    * request's deadline has passed or the client has cancelled it.
    */
   pause(): MaybePromise<void>
+  /** Lets other long reads run, of which the store runs one at a time. Call it before waiting for anything but this scan. */
+  suspend(): void
   /**
    * Counts memory against the store's quota for responses, until the read ends. A negative number returns memory.
    * @throws ServerIsBusyError if other reads have used up the quota

@@ -103,6 +103,10 @@ export class SnapshotRangeScan implements RangeScan {
     if (this.#slice.isExhausted()) return this.#slice.pause()
   }
 
+  suspend(): void {
+    this.#slice.release()
+  }
+
   charge(bytes: number): void {
     const quota = this.#quota
     const total = this.#chargedBytes + bytes
