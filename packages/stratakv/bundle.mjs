@@ -4,6 +4,7 @@ import { mkdir, readdir, readFile, rename, stat, utimes, writeFile } from 'node:
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { checkGenerated, generatedPackages } from '../../scripts/generated-sources.mjs'
+import { bundleWorker } from '../coprocessor/bundle.mjs'
 import { bundlePages } from '../dashboard/bundle.mjs'
 import { buildLineTable } from './line-table.mjs'
 
@@ -37,6 +38,15 @@ export async function bundleCli() {
     name: 'built-pages',
     setup: ({ onLoad }) => onLoad({ filter: /[\\/]built-pages\.ts$/ }, () => ({ contents: pages.code })),
   }
+  // It is a file of its own, so that a start does not have to parse it.
+  const worker = await bundleWorker()
+  const workerFile = './coprocessor-worker.js'
+  const workerProgram = {
+    name: 'worker-program',
+    setup: ({ onResolve }) =>
+      onResolve({ filter: /\/worker-program\.ts$/ }, () => ({ path: workerFile, external: true })),
+  }
+  await replaceFile(join(dirname(output), workerFile), worker.code)
   const { metafile, outputFiles } = await build({
     absWorkingDir: root,
     entryPoints: [join(packageDirectory, 'src', 'main.ts')],
@@ -47,7 +57,7 @@ export async function bundleCli() {
     target: 'node20.19',
     conditions: ['stratakv-source'],
     external,
-    plugins: [builtPages],
+    plugins: [builtPages, workerProgram],
     banner: { js: banner },
     sourcemap: 'linked',
     metafile: true,
@@ -59,6 +69,7 @@ export async function bundleCli() {
   const inputs = [
     ...Object.keys(metafile.inputs),
     ...pages.inputs,
+    ...worker.inputs,
     relative(root, join(packageDirectory, 'line-table.mjs')),
   ]
   for (const { path, contents, text } of outputFiles) {

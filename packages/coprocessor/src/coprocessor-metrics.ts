@@ -1,5 +1,5 @@
 import { RegionError, ServerIsBusyError, StrataError, type Telemetry } from '@stratakv/core'
-import type { Task } from './executor/scan-loop.ts'
+import type { TaskPlan } from './executor/scan-loop.ts'
 
 /** What one request has cost. */
 export interface RequestCost {
@@ -38,9 +38,15 @@ export function coprocessorMetrics(telemetry: Telemetry) {
     help: 'Coprocessor requests whose result the client had cached.',
     labels: [],
   })
+  const workerRequests = telemetry.counter({
+    name: 'stratakv_coprocessor_worker_requests_total',
+    help: 'Coprocessor requests that were too large for the event loop, and went to a worker process.',
+    labels: [],
+  })
   return {
+    recordWorkerRequest: (): void => workerRequests.add(1),
     recordCacheHit: (): void => cacheHits.add(1),
-    recordSuccess({ kind, executors: names = [] }: Task, cost: RequestCost): void {
+    recordSuccess({ kind, executors: names = [] }: TaskPlan, cost: RequestCost): void {
       duration.observe(cost.totalMs / 1000, kind)
       handling.observe((cost.totalMs - cost.waitMs) / 1000, kind)
       waiting.observe(cost.waitMs / 1000, kind, 'all')
@@ -55,5 +61,6 @@ export function coprocessorMetrics(telemetry: Telemetry) {
 function reasonOf(error: unknown): string {
   if (error instanceof ServerIsBusyError) return 'server_is_busy'
   if (error instanceof RegionError) return 'region'
+  if (error instanceof StrataError && error.code === 'COPROCESSOR_LIMIT_EXCEEDED') return 'limit_exceeded'
   return error instanceof StrataError && error.code === 'MVCC_KEY_IS_LOCKED' ? 'meet_lock' : 'other'
 }

@@ -1,11 +1,26 @@
-import { type RpcCall, runSteps } from '@stratakv/core'
+import { KiB, type MaybePromise, MiB, type RangeScan, type RpcCall, runSteps } from '@stratakv/core'
 import { type Request, Response } from '@stratakv/proto/coprocessor'
 import { ExecDetailsV2, ScanDetailV2, TimeDetail } from '@stratakv/proto/kvrpcpb'
-import { defineModule, keyTypes, type Module, type Store } from '@stratakv/server'
+import { defineModule, keyTypes, type Module, type ModuleContext, type Store } from '@stratakv/server'
 import { coprocessorMetrics } from './coprocessor-metrics.ts'
 import { DataVersions } from './data-versions.ts'
-import { ScanLoop, type Task } from './executor/scan-loop.ts'
+import { CoprocessorError } from './errors.ts'
+import { type ScanCounts, ScanLoop, type TaskPlan, type TaskResult } from './executor/scan-loop.ts'
 import type { Dialect } from './expression/evaluation.ts'
+import { limitSteps, StepTooLargeError } from './step-budget.ts'
+import type { WorkerPool } from './worker/worker-pool.ts'
+
+/** A larger plan is not even decoded on the event loop. This fits an IN list of about 10,000 numbers. */
+const maxInlinePlanBytes = KiB(512)
+const loggedCodes: readonly CoprocessorError['code'][] = ['COPROCESSOR_LIMIT_EXCEEDED', 'COPROCESSOR_WORKER_FAILED']
+
+/** A decoded request, on the event loop or in a worker process. */
+interface Execution {
+  readonly task: TaskPlan
+  /** Known at the latest when `run` has succeeded. */
+  counts(): ScanCounts | undefined
+  run(scan: RangeScan): MaybePromise<TaskResult>
+}
 
 const coprocessorKeys = {
   'server.end-point-request-max-handle-duration': keyTypes.online(
@@ -20,6 +35,16 @@ const coprocessorKeys = {
 function dialectOf(advertisedVersion: string): Dialect {
   const [major = 0, minor = 0] = advertisedVersion.match(/\d+/g)!.map(Number)
   return major > 6 || (major === 6 && minor >= 3) ? '6.5' : '6.1'
+}
+
+async function openWorkerPool(node: Pick<ModuleContext, 'clock' | 'closing' | 'defer'>): Promise<WorkerPool> {
+  const { WorkerPool } = await import('./worker/worker-pool.ts')
+  const { workerProgram } = await import('./worker/worker-program.ts')
+  const pool = new WorkerPool(node.clock, workerProgram)
+  // A graceful shutdown would otherwise wait for the requests.
+  node.closing.addEventListener('abort', () => void pool.close())
+  node.defer(() => pool.close())
+  return pool
 }
 
 /**
@@ -43,14 +68,19 @@ export function coprocessor(): Module<void> {
       const dialect = dialectOf(config.current['server.advertise-version'])
       // A node without TiDB never needs the executors and their functions.
       let executors: typeof import('./executor/task.ts') | undefined
+      let workers: Promise<WorkerPool> | undefined
 
-      const execute = async (task: Task, request: Request, { signal, peer }: RpcCall): Promise<Response> => {
-        const startedAt = clock.now()
+      const execute = async (
+        { task, counts, run }: Execution,
+        request: Request,
+        { signal, peer }: RpcCall,
+        startedAt: number,
+      ) => {
         const { context } = request
         const version = request.startTs || task.startTs
         const timeoutMs = config.current['server.end-point-request-max-handle-duration']
         const options = { context, version, ranges: task.ranges, reverse: task.reverse, timeoutMs, signal }
-        let loop: ScanLoop | undefined
+        let openedScan: RangeScan | undefined
         let waitMs = 0
         // Only a TiDB that keeps the range of a page with its rows enables the cache for one.
         const usesCache = request.isCacheEnabled && task.executors !== undefined
@@ -62,8 +92,11 @@ export function coprocessor(): Module<void> {
             const appliedIndex = usesCache ? await scan.appliedIndex() : undefined
             if (appliedIndex !== undefined) cacheLastVersion = versionBase + appliedIndex
             if (cacheLastVersion > 0 && cacheLastVersion === request.cacheIfMatchVersion) return undefined
-            loop = new ScanLoop(scan, clock)
-            return runSteps(task.run(loop))
+            openedScan = scan
+            const finished = await run(scan)
+            // It has just been copied, and will be again when it is sent.
+            if (finished.data.length > MiB(1)) await scan.pause()
+            return finished
           })
           if (result === undefined) {
             metrics.recordCacheHit()
@@ -71,7 +104,7 @@ export function coprocessor(): Module<void> {
           }
           const { data, range, isVolatile } = result
           const totalMs = clock.now() - startedAt
-          const { pairCount, pairBytes } = loop!
+          const { pairCount, pairBytes } = counts()!
           metrics.recordSuccess(task, { waitMs, totalMs, keyCount: pairCount, responseBytes: data.length })
           const execDetailsV2 = ExecDetailsV2.create({
             timeDetail: TimeDetail.create({
@@ -84,7 +117,7 @@ export function coprocessor(): Module<void> {
               processedVersionsSize: pairBytes,
             }),
           })
-          const canBeCached = cacheLastVersion > 0 && !isVolatile && !loop!.scan.mayHaveNewerData
+          const canBeCached = cacheLastVersion > 0 && !isVolatile && !openedScan!.mayHaveNewerData
           return Response.create({ data, range, execDetailsV2, cacheLastVersion, canBeCached })
         } finally {
           const durationMs = Math.round(clock.now() - startedAt)
@@ -94,20 +127,55 @@ export function coprocessor(): Module<void> {
               ...what,
               durationMs,
               ranges: task.ranges.length,
-              keys: loop?.pairCount ?? 0,
+              keys: counts()?.pairCount ?? 0,
             })
           }
         }
+      }
+
+      const executeInline = (request: Request, call: RpcCall, startedAt: number): Promise<Response> => {
+        if (request.data.length > maxInlinePlanBytes) throw new StepTooLargeError()
+        const task = executors!.parseTask(request, { clock, random, dialect, checksum: store.checksum })
+        let loop: ScanLoop | undefined
+        const run = (scan: RangeScan) => {
+          loop = new ScanLoop(scan, clock)
+          return runSteps(limitSteps(task.run(loop)))
+        }
+        return execute({ task, run, counts: () => loop }, request, call, startedAt)
+      }
+
+      const executeInWorker = async (request: Request, call: RpcCall, startedAt: number): Promise<Response> => {
+        metrics.recordWorkerRequest()
+        workers ??= openWorkerPool(node)
+        const pool = await workers
+        const maxMs =
+          request.context?.maxExecutionDurationMs || config.current['server.end-point-request-max-handle-duration']
+        return pool.use({ timeoutMs: startedAt + maxMs - clock.now(), signal: call.signal }, async (worker) => {
+          const task = await worker.parse(request, dialect)
+          let result: (TaskResult & ScanCounts) | undefined
+          const run = async (scan: RangeScan) => (result = await worker.run(scan))
+          return execute({ task, run, counts: () => result }, request, call, startedAt)
+        })
       }
 
       node.commands({
         async coprocessor(request, call) {
           try {
             executors ??= await import('./executor/task.ts')
-            const task = executors.parseTask(request, { clock, random, dialect, checksum: store.checksum })
-            return await execute(task, request, call)
+            const startedAt = clock.now()
+            try {
+              return await executeInline(request, call, startedAt)
+            } catch (error) {
+              if (!(error instanceof StepTooLargeError)) throw error
+              // A request changes nothing, so it can start over.
+              return await executeInWorker(request, call, startedAt)
+            }
           } catch (error) {
             metrics.recordFailure(error)
+            if (error instanceof CoprocessorError && loggedCodes.includes(error.code)) {
+              const what = { regionId: request.context?.regionId, startTs: request.startTs, client: call.peer }
+              logger.warn('coprocessor request failed', { ...what, reason: error.message })
+            }
             throw error
           }
         },

@@ -6,6 +6,10 @@ export class CoprocessorError extends CodedError<
   | 'COPROCESSOR_MALFORMED'
   /** The request is valid, but needs something that is not implemented. */
   | 'COPROCESSOR_UNSUPPORTED'
+  /** The request needs more time or memory than a worker process has, or its result is too large. */
+  | 'COPROCESSOR_LIMIT_EXCEEDED'
+  /** A worker process could not start, or has crashed. */
+  | 'COPROCESSOR_WORKER_FAILED'
 > {}
 
 /** MySQL's error numbers. */

@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { concatBytes, type Logger, MiB, silentLogger } from '@stratakv/core'
 import { peerToMessage, tikvMethods } from '@stratakv/proto'
 import type { Request, Response } from '@stratakv/proto/coprocessor'
@@ -6,8 +7,10 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { AnalyzeColumnsReq, AnalyzeReq, ChecksumResponse, ColumnInfo } from '@stratakv/proto/tipb'
 import { type ConfigInput, defaultModules, defineModule, type ModuleContext, type Store } from '@stratakv/server'
 import { encodeBytes } from '@stratakv/wasm'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { serveTestNode } from '../../server/test/support/test-node.ts'
+import { SnapshotRangeScan } from '../../storage/src/range-scan.ts'
+import { signatures } from '../src/functions/signatures.ts'
 import { coprocessor } from '../src/index.ts'
 import { resultValues } from './support/datums.ts'
 import type { Pair } from './support/recording.ts'
@@ -252,6 +255,50 @@ describe('a coprocessor request', () => {
     expect((await node.send({ ...select(), data: Uint8Array.of(0x12, 0x7f) })).otherError).toMatch(/truncated/)
     expect((await node.send({ ...select(), maxKeysRead: 5 })).otherError).toMatch(/max_keys_read/)
     expect(errors).toEqual([])
+  })
+})
+
+describe('a request with large values', { tags: 'long' }, () => {
+  const like = (pattern: string) =>
+    select({ executors: [where(call(4310, [column(1, varchar()), text(pattern), int(92)], -45))] })
+  const largestRow = row(100, 4, 4, 'needle'.padStart(MiB(6) - 30, 'a'))
+
+  it("starts over in a worker at TiDB's largest row, and still meets locks", async () => {
+    await using node = await start()
+    await node.write([...rows(3, 'needle'), largestRow])
+    const lockTs = await node.lock(row(100, 5, 5, ''))
+    expect((await node.send(like('%NEEDLE%'))).locked).toMatchObject({ lockVersion: lockTs })
+    expect(await node.values(like('%NEEDLE%'), { resolvedLocks: [lockTs] })).toEqual(['1', '2', '3', '4'])
+    expect(await node.telemetry.exposition()).toContain('stratakv_coprocessor_worker_requests_total 2')
+  })
+
+  it('is refused, logged and counted if it needs too much memory', async () => {
+    const warnings: string[] = []
+    await using node = await start({}, { ...silentLogger(), warn: (message) => warnings.push(message) })
+    await node.write(rows(1))
+    const concat = call(signatures.Concat, Array(200).fill(call(signatures.Space, [int(MiB(16))])))
+    expect((await node.send(select({ executors: [where(concat)] }))).otherError).toMatch(/MiB of memory/)
+    expect(warnings).toContain('coprocessor request failed')
+    expect(await node.telemetry.exposition()).toContain('tikv_coprocessor_request_error{reason="limit_exceeded"} 1')
+  })
+
+  it('lets other long reads run while it waits for its worker', async () => {
+    await using node = await start()
+    await node.write([largestRow])
+    const next = vi.spyOn(SnapshotRangeScan.prototype, 'next')
+    onTestFinished(() => next.mockRestore())
+    const slow = node.send(like(`%${'a'.repeat(100_000)}b%`)).catch(String)
+    await expect.poll(() => next.mock.settledResults[0]?.type).toBe('fulfilled')
+
+    const options = { context: node.route.context, version: await node.now(), ranges: [] }
+    await node.local.scanRanges(options, async (scan) => {
+      let paused = scan.pause()
+      while (paused === undefined) paused = scan.pause()
+      await paused
+    })
+    expect(await node.telemetry.exposition()).not.toContain('limit_exceeded')
+    await node.node.close()
+    await slow
   })
 })
 

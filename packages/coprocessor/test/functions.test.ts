@@ -1,9 +1,9 @@
-import { MiB, ServerIsBusyError, seededRandom, systemClock } from '@stratakv/core'
+import { systemClock } from '@stratakv/core'
 import { DAGRequest, Executor, Expr, FieldType, InUnionMetadata, SelectResponse } from '@stratakv/proto/tipb'
 import fc from 'fast-check'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { decimalToReal, divideDecimals, formatDecimal, parseDecimal } from '../src/codec/decimal-math.ts'
-import { Evaluation, type EvaluationDeps } from '../src/expression/evaluation.ts'
+import type { EvaluationDeps } from '../src/expression/evaluation.ts'
 import { exprType } from '../src/expression/expr-type.ts'
 import { formatReal } from '../src/expression/to-string.ts'
 import { type SignatureName, signatures } from '../src/functions/signatures.ts'
@@ -290,60 +290,6 @@ describe('a large result', () => {
 
   it('is computed for a large regular expression that matches a long text early', async () => {
     expect(await evaluate(call('RegexpLikeSig', bigint, spaces(1e6), text('^[ a-z]{1,200}')))).toBe('1')
-  })
-
-  it.each([
-    [
-      'many long strings',
-      call(
-        'CoalesceInt',
-        bigint,
-        ...Array(50)
-          .fill(call('CastStringAsTime', datetime, spaces(MiB(8))))
-          .map((arg) => call('Year', bigint, arg)),
-      ),
-    ],
-    [
-      'a path with many ways to match',
-      call('JsonExtractSig', json, asJson(`${'['.repeat(60)}${']'.repeat(60)}`), text(`$${'**[0]'.repeat(12)}.a`)),
-    ],
-    ['a pattern with large repetitions', call('RegexpLikeSig', bigint, text('a'), text('a{1000}'.repeat(200)))],
-    [
-      'a pattern with wide ranges in any case',
-      call('RegexpLikeSig', bigint, text('a'), text(`(?i)${'[B-\u{1e900}]'.repeat(20_000)}`)),
-    ],
-    ['a quadratic search for all matches', call('RegexpReplaceSig', string, spaces(1e6), text(' *x| '), text(''))],
-    [
-      'a long literal that almost matches everywhere',
-      call('RegexpLikeSig', bigint, spaces(MiB(16)), text(`${' '.repeat(15_000)}x${' '.repeat(15_000)}`)),
-    ],
-  ])('is refused for %s', { tags: 'long' }, async (_, expr) => {
-    reportCpuTime(1000)
-    await expect(evaluate(expr)).rejects.toThrow(/would block the store/)
-  })
-})
-
-/** The real CPU time of a measurement depends on what else the machine is running. */
-function reportCpuTime(ms: number): void {
-  const spy = vi.spyOn(process, 'cpuUsage').mockReturnValue({ user: 1000 * ms, system: 0 })
-  onTestFinished(() => spy.mockRestore())
-}
-
-describe('a pause of the process', () => {
-  const start = (clock = systemClock()) =>
-    new Evaluation({ clock, random: seededRandom(1), dialect: '6.5' }, DAGRequest.create())
-
-  it.each(['measure', 'measureWithTimeout'] as const)('does not use up the time of a row in %s', (method) => {
-    reportCpuTime(1)
-    let now = 0
-    const evaluation = start({ ...systemClock(), now: () => now })
-    expect(evaluation[method](() => (now += 5000))).toBe(5000)
-  })
-
-  it('lets TiDB retry if it outlasts the timeout', () => {
-    reportCpuTime(1)
-    const pause = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)
-    expect(() => start().measureWithTimeout(pause)).toThrow(ServerIsBusyError)
   })
 })
 

@@ -14,7 +14,8 @@ import type { FuzzTarget } from '@stratakv/testkit/internal'
 import { CoprocessorError } from '../src/errors.ts'
 import { collationOf } from '../src/expression/collation.ts'
 import { signatures } from '../src/functions/signatures.ts'
-import { type Recording, readRecordings, runOnPairs } from './support/recording.ts'
+import { StepTooLargeError } from '../src/step-budget.ts'
+import { type Recording, readRecordings, runInline, runOnPairs } from './support/recording.ts'
 import { row, select, text } from './support/requests.ts'
 
 function loadCases(): Pick<Recording, 'request' | 'pairs'>[] {
@@ -33,7 +34,7 @@ function loadCases(): Pick<Recording, 'request' | 'pairs'>[] {
 const cases = loadCases()
 // The weight tables are larger than the fuzzer lets one input allocate.
 for (const id of [28, 45, 87, 224]) collationOf(-id)
-const expectedErrors = [CoprocessorError, ProtoDecodeError]
+const expectedErrors = [CoprocessorError, ProtoDecodeError, StepTooLargeError]
 
 /** The first two bytes of an input choose a recorded request with its pairs. */
 const caseOf = (input: Uint8Array) => cases[(((input[0] ?? 0) << 8) | (input[1] ?? 0)) % cases.length]!
@@ -43,7 +44,7 @@ export const coprocessorRequestTarget: FuzzTarget = {
   name: 'coprocessor/request',
   expectedErrors,
   seeds: () => cases.map(({ request }, index) => withIndex(index, request.data)),
-  decode: (input) => runOnPairs({ ...caseOf(input).request, data: input.subarray(2) }, caseOf(input).pairs),
+  decode: (input) => runInline({ ...caseOf(input).request, data: input.subarray(2) }, caseOf(input).pairs),
 }
 
 /** Any client can write to a table's keys. The third byte is the length of the key, which the value follows. */
@@ -55,7 +56,7 @@ export const coprocessorRowTarget: FuzzTarget = {
   decode(input) {
     const { request, pairs } = caseOf(input)
     const keyEnd = 3 + (input[2] ?? 0)
-    return runOnPairs(request, [...pairs, { key: input.subarray(3, keyEnd), value: input.subarray(keyEnd) }])
+    return runInline(request, [...pairs, { key: input.subarray(3, keyEnd), value: input.subarray(keyEnd) }])
   },
 }
 

@@ -1,3 +1,4 @@
+import { countCopied } from '../step-budget.ts'
 import { type Cell, flag, type Int } from './datum.ts'
 import { type Decimal, encodeDecimal } from './decimal.ts'
 import type { Duration } from './duration.ts'
@@ -5,6 +6,11 @@ import type { Json } from './json.ts'
 
 /** Copying in a loop is faster than creating a view up to about this size. */
 const maxLoopBytes = 48
+
+function copy(source: Uint8Array, target: Uint8Array, offset: number): void {
+  countCopied(source.length)
+  target.set(source, offset)
+}
 
 /** Appends datums to a growing buffer. */
 export class DatumWriter {
@@ -106,7 +112,7 @@ export class DatumWriter {
     const buffer = this.#reserve(end - start)
     let to = this.length
     this.length += end - start
-    if (end - start > maxLoopBytes) buffer.set(bytes.subarray(start, end), to)
+    if (end - start > maxLoopBytes) copy(bytes.subarray(start, end), buffer, to)
     else for (let at = start; at < end; at++) buffer[to++] = bytes[at]!
   }
 

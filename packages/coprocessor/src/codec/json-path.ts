@@ -9,7 +9,6 @@ import {
   jsonArray,
   jsonObject,
   jsonType,
-  type Meter,
   memberOf,
   membersOf,
 } from './json.ts'
@@ -77,11 +76,10 @@ export function parseJsonPath(bytes: Uint8Array, hasRanges: boolean): JsonPath {
 }
 
 /** Returns the values that a path selects. With `**`, it can reach one in several ways. */
-export function selectJson(document: Json, { legs }: JsonPath, meter: Meter): Json[] {
+export function selectJson(document: Json, { legs }: JsonPath): Json[] {
   const found: Json[] = []
   const visit = (json: Json, position: number, depth: number): void => {
     checkDepth(depth)
-    meter.spend(80)
     const leg = legs[position]
     if (leg === undefined) return void found.push(json)
     const count = countOf(json)
@@ -113,7 +111,7 @@ export function selectJson(document: Json, { legs }: JsonPath, meter: Meter): Js
 export type JsonEdit = { readonly kind: 'set' | 'insert'; readonly value: Json } | { readonly kind: 'remove' }
 
 /** Returns a changed copy. Nothing changes if the parent of the path's last leg is missing. The path must select one value. */
-export function editJson(document: Json, { legs }: JsonPath, edit: JsonEdit, meter: Meter): Json {
+export function editJson(document: Json, { legs }: JsonPath, edit: JsonEdit): Json {
   const added = edit.kind === 'remove' ? undefined : edit.value
   /** Returns `undefined` to remove the value. */
   const rewrite = (json: Json, position: number): Json | undefined => {
@@ -126,21 +124,20 @@ export function editJson(document: Json, { legs }: JsonPath, edit: JsonEdit, met
       const member = old === undefined ? addedHere : rewrite(old, position + 1)
       if (json.type !== jsonType.object || member === old) return json
       const others = membersOf(json).filter(([key]) => compareBytes(key, leg.key) !== 0)
-      return jsonObject(member === undefined ? others : [...others, [leg.key, member]], meter)
+      return jsonObject(member === undefined ? others : [...others, [leg.key, member]])
     }
     const { first } = leg as Extract<Leg, { first: number }>
     if (json.type !== jsonType.array) {
       if (first === 0) return rewrite(json, position + 1) ?? json
-      return addedHere === undefined ? json : jsonArray([json, addedHere], meter)
+      return addedHere === undefined ? json : jsonArray([json, addedHere])
     }
-    meter.spend(20 * countOf(json))
     const elements = childrenOf(json)
     const index = first < 0 ? elements.length + first : first
     const old = elements[index]
     const element = old === undefined ? addedHere : rewrite(old, position + 1)
     if (element === old) return json
-    if (element === undefined) return jsonArray(elements.toSpliced(index, 1), meter)
-    return jsonArray(old === undefined ? [...elements, element] : elements.with(index, element), meter)
+    if (element === undefined) return jsonArray(elements.toSpliced(index, 1))
+    return jsonArray(old === undefined ? [...elements, element] : elements.with(index, element))
   }
   return rewrite(document, 0) ?? document
 }

@@ -1,5 +1,6 @@
 import { compareBytes, concatBytes } from '@stratakv/core'
 import { malformed, mysqlError, StatementError } from '../errors.ts'
+import { countCopied, countScanned } from '../step-budget.ts'
 import type { Duration } from './duration.ts'
 import { mysqlType } from './field-type.ts'
 import { asBuffer } from './text.ts'
@@ -48,8 +49,10 @@ export type JsonContent =
   | { readonly kind: 'date' | 'datetime'; readonly value: Time }
   | { readonly kind: 'duration'; readonly value: Duration }
 
+/** The only way to a key or a value, so every traversal is counted, however often it returns to the same part. */
 function slice(bytes: Uint8Array, at: number, size: number): Uint8Array {
   if (at + size > bytes.length) throw malformed('a JSON value is truncated')
+  countScanned(size)
   return bytes.subarray(at, at + size)
 }
 
@@ -208,58 +211,62 @@ export function jsonDuration({ micros }: Duration): Json {
   return json
 }
 
-/** Counts work before it is done, and throws if there is too much of it. */
-export interface Meter {
-  /** @param steps of roughly 10 ns */
-  spend(steps: number): void
-  /** For allocating, copying or searching this many bytes in native code. */
-  spendBytes(byteCount: number): void
-}
-
-function container(type: number, keys: readonly Uint8Array[], values: readonly Json[], meter: Meter): Json {
+function container(type: number, keys: readonly Uint8Array[], values: readonly Json[]): Json {
   const valueEntries = headerBytes + keyEntryBytes * keys.length
   let at = valueEntries + valueEntryBytes * values.length
   let size = keys.reduce((sum, key) => sum + key.length, at)
   for (const value of values) if (value.type !== jsonType.literal) size += value.payload.length
-  meter.spend(30 * (1 + keys.length + values.length))
-  meter.spendBytes(size)
+  countCopied(size)
   const payload = Buffer.alloc(size)
   payload.writeUInt32LE(values.length, 0)
   payload.writeUInt32LE(size, 4)
-  const append = (bytes: Uint8Array) => {
-    payload.set(bytes, at)
-    at += bytes.length
-  }
   for (const [index, key] of keys.entries()) {
     if (key.length > 0xffff)
       throw new StatementError(mysqlError.jsonKeyTooLong, 'A JSON object cannot have a key of 65536 bytes or more')
     payload.writeUInt16LE(key.length, payload.writeUInt32LE(at, headerBytes + keyEntryBytes * index))
-    append(key)
+    payload.set(key, at)
+    at += key.length
   }
-  for (const [index, value] of values.entries()) {
-    const isInline = value.type === jsonType.literal
-    payload.writeUInt32LE(
-      isInline ? value.payload[0]! : at,
-      payload.writeUInt8(value.type, valueEntries + valueEntryBytes * index),
-    )
-    if (!isInline) append(value.payload)
-  }
+  for (const [index, value] of values.entries())
+    at = writeValue(payload, valueEntries + valueEntryBytes * index, at, value)
   return { type, payload }
 }
 
-export function jsonArray(elements: readonly Json[], meter: Meter): Json {
-  return container(jsonType.array, [], elements, meter)
+/** Writes a value's entry at `entryAt`, and its payload at `at`. Returns the offset of the next payload. */
+function writeValue(target: Buffer, entryAt: number, at: number, { type, payload }: Json): number {
+  const isInline = type === jsonType.literal
+  target.writeUInt32LE(isInline ? payload[0]! : at, target.writeUInt8(type, entryAt))
+  if (isInline) return at
+  target.set(payload, at)
+  return at + payload.length
+}
+
+export function jsonArray(elements: readonly Json[]): Json {
+  return container(jsonType.array, [], elements)
+}
+
+/** Like `jsonArray(items.map(convert))`, without holding all elements, each of which takes some 250 bytes on the heap. */
+export function mapToJsonArray<T>(items: readonly T[], convert: (item: T) => Json): Json {
+  let at = headerBytes + valueEntryBytes * items.length
+  let payload = Buffer.allocUnsafe(3 * at)
+  for (const [index, item] of items.entries()) {
+    const element = convert(item)
+    const { length } = element.payload
+    countCopied(length)
+    if (at + length > payload.length) payload = Buffer.concat([payload], 2 * at + length)
+    at = writeValue(payload, headerBytes + valueEntryBytes * index, at, element)
+  }
+  payload.writeUInt32LE(at, payload.writeUInt32LE(items.length))
+  return { type: jsonType.array, payload: payload.subarray(0, at) }
 }
 
 /** @param combine merges the values of a repeated key. By default, the last one counts. */
 export function jsonObject(
   members: readonly JsonMember[],
-  meter: Meter,
   combine: (earlier: Json, later: Json) => Json = (_, later) => later,
 ): Json {
   const keys: Uint8Array[] = []
   const values: Json[] = []
-  meter.spend(members.reduce((sum, [key]) => sum + 50 + key.length, 0))
   for (const [key, value] of members.toSorted(([left], [right]) => compareBytes(left, right))) {
     if (keys.length > 0 && compareBytes(keys.at(-1)!, key) === 0) {
       values.push(combine(values.pop()!, value))
@@ -268,7 +275,7 @@ export function jsonObject(
       values.push(value)
     }
   }
-  return container(jsonType.object, keys, values, meter)
+  return container(jsonType.object, keys, values)
 }
 
 /** Values of different kinds are in this order, as in MySQL. */

@@ -1,6 +1,7 @@
 import { concatBytes, emptyBytes } from '@stratakv/core'
 import type { ColumnInfo } from '@stratakv/proto/tipb'
 import { malformed } from '../errors.ts'
+import { countBytes } from '../step-budget.ts'
 import { Cell, flag, littleEndianWord } from './datum.ts'
 import { collationId, isUnsigned, mysqlType, valueTypeOf } from './field-type.ts'
 import { Pair } from './pair.ts'
@@ -139,6 +140,7 @@ export class TableRow implements Row {
       return isUnsigned(column) ? () => flipSign(signed(), this.#handle) : signed
     }
     const cellFlag = cellFlagOf(column)
+    countBytes(this.#primaryIds.length)
     const keyPosition = this.#primaryIds.indexOf(id)
     return () => {
       const { bytes, valueStart, valueEnd } = this.#pair
@@ -165,8 +167,10 @@ export class TableRow implements Row {
     const { value } = this.#pair
     if (this.#offsets === undefined) {
       this.#offsets = new Map()
-      for (let at = 0; at < value.length && value.length > 1; at = cell.parse(value, cell.end).end)
+      for (let at = 0; at < value.length && value.length > 1; at = cell.parse(value, cell.end).end) {
+        countBytes(1)
         this.#offsets.set(Number(cell.parse(value, at).int()), cell.end)
+      }
     }
     const offset = this.#offsets.get(id)
     if (offset !== undefined) cell.parse(value, offset)

@@ -8,7 +8,7 @@ import { blacklistAdvice, required, unsupported } from '../errors.ts'
 import type { Compiler } from '../expression/compiler.ts'
 import type { Evaluation } from '../expression/evaluation.ts'
 import { exprType } from '../expression/expr-type.ts'
-import { getterAs, meteredComparator, type Operand, retain, type Value } from '../expression/operand.ts'
+import { comparatorOf, getterAs, type Operand, retain, type Value } from '../expression/operand.ts'
 import { intGetter, realGetter } from '../expression/to-number.ts'
 import { atLeast, checkArity } from '../functions/scalar-function.ts'
 
@@ -116,11 +116,11 @@ function datumOf(operand: Operand, value?: Value): Uint8Array {
 
 /** MIN or MAX. Unlike ORDER BY, they compare the values of an ENUM by name. */
 function extreme(sign: number): AggregateFunction {
-  return ({ args, evaluation }) => {
+  return ({ args }) => {
     const arg = args[0]!
     const type = arg.type === 'enum' ? 'string' : arg.type
     const get = getterAs(arg, type)
-    const compare = meteredComparator(type, { field: arg.field, evaluation })
+    const compare = comparatorOf(type, arg.field.collate)
     return () => {
       let best: Value | null = null
       let datum: Uint8Array = Uint8Array.of(flag.null)

@@ -4,8 +4,9 @@ import { Cell } from '../codec/datum.ts'
 import { DatumWriter } from '../codec/datum-writer.ts'
 import { datumOffsets } from '../codec/row.ts'
 import { malformed } from '../errors.ts'
-import type { Compiler } from '../expression/compiler.ts'
+import { type Compiler, planNodeBytes } from '../expression/compiler.ts'
 import type { Operand } from '../expression/operand.ts'
+import { countBytes } from '../step-budget.ts'
 import { type Accumulator, compileAggregate } from './aggregate-functions.ts'
 import type { Output, Sink } from './sink.ts'
 
@@ -40,6 +41,7 @@ export class AggregationSink implements Sink {
     compiler: Compiler,
     output: Output,
   ) {
+    countBytes(planNodeBytes * (spec.aggFunc.length + outputOffsets.length))
     this.#output = output
     this.#isStreaming = isStreaming
     this.#groupBy = spec.groupBy.map((expr) => compiler.compile(expr))
@@ -55,19 +57,32 @@ export class AggregationSink implements Sink {
     this.fields = outputOffsets.map((offset) => fields[offset]!)
   }
 
-  add(): undefined {
+  add(): Iterable<void> | undefined {
     for (const operand of this.#groupBy) {
       operand.write(this.#keyWriter)
       if (this.#keyWriter.length > MiB(256)) throw malformed('a group key is too large')
     }
     const key = this.#groupBy.length === 0 ? '' : this.#keyWriter.takeString()
-    let accumulators = this.#groups.get(key)
-    if (accumulators === undefined) {
-      if (this.#isStreaming || this.#groupBytes > maxGroupBytes) for (const _ of this.finish());
-      accumulators = this.#functions.map((create) => create())
-      this.#groups.set(key, accumulators)
-      this.#groupBytes += key.length + objectBytes * (1 + accumulators.length)
-    }
+    const accumulators = this.#groups.get(key)
+    if (accumulators === undefined && this.#isStreaming) for (const _ of this.finish());
+    if (accumulators === undefined && this.#groupBytes > maxGroupBytes) return this.#flushAndAdd(key)
+    this.#accumulate(accumulators ?? this.#createGroup(key))
+    return undefined
+  }
+
+  *#flushAndAdd(key: string): Iterable<void> {
+    yield* this.finish()
+    this.#accumulate(this.#createGroup(key))
+  }
+
+  #createGroup(key: string): Accumulator[] {
+    const accumulators = this.#functions.map((create) => create())
+    this.#groups.set(key, accumulators)
+    this.#groupBytes += key.length + objectBytes * (1 + accumulators.length)
+    return accumulators
+  }
+
+  #accumulate(accumulators: readonly Accumulator[]): void {
     for (const accumulator of accumulators) {
       this.#groupBytes += accumulator.add()
       if (this.#groupBytes <= this.#chargedBytes) continue
@@ -80,6 +95,7 @@ export class AggregationSink implements Sink {
     const { writer } = this.#output
     const cell = new Cell()
     for (const [key, accumulators] of this.#groups) {
+      countBytes(this.#columns.length + this.#groupBy.length)
       const values = Buffer.from(key, 'latin1')
       const offsets = datumOffsets(cell, values, 0)
       for (const column of this.#columns) {

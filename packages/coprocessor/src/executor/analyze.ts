@@ -16,6 +16,8 @@ import type { Pair } from '../codec/pair.ts'
 import { indexValuesOffset, TableRow } from '../codec/row.ts'
 import { malformed, required, unsupported } from '../errors.ts'
 import { collationOf } from '../expression/collation.ts'
+import { planNodeBytes } from '../expression/compiler.ts'
+import { countBytes } from '../step-budget.ts'
 import { FmSketch } from './fm-sketch.ts'
 import type { ScanLoop, Task, TaskResult } from './scan-loop.ts'
 
@@ -53,6 +55,7 @@ export function analyzeTask({ data, ranges }: Request, random: Random): Task {
 
 function* sampleRows(spec: AnalyzeColumnsReq, loop: ScanLoop, random: Random): Steps<TaskResult> {
   const { columnsInfo, columnGroups, sampleSize, sampleRate } = spec
+  countBytes(planNodeBytes * (columnsInfo.length + columnGroups.length))
   const row = new TableRow(columnsInfo, spec.primaryColumnIds)
   const columns = columnsInfo.map((info, offset) => ({
     read: row.reader(offset),
@@ -78,6 +81,7 @@ function* sampleRows(spec: AnalyzeColumnsReq, loop: ScanLoop, random: Random): S
     let rowBytes = 0
     // A request can repeat a large column many times.
     const countCopy = (bytes: number) => {
+      countBytes(bytes)
       rowBytes += bytes
       if (rowBytes < smallRowBytes) return
       loop.scan.charge(rowBytes)

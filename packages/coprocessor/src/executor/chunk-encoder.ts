@@ -31,7 +31,6 @@ export function chunkEncoder(fields: readonly FieldType[], evaluation: Evaluatio
       cell.parse(datums, at)
       const value = formats[index]!.get()
       // A short datum can stand for a long name of an ENUM.
-      evaluation.spendBytes(value?.length ?? 0)
       columns[index]!.push(value)
     }
     return Buffer.concat(columns.flatMap((values, index) => encodeColumn(values, formats[index]!.size)))

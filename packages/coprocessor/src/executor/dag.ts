@@ -113,7 +113,7 @@ export class DagTask implements Task {
     const row = new (this.kind === 'index' ? IndexRow : TableRow)(columns, primaryColumnIds)
     const evaluation = new Evaluation(this.#deps, this.#dag)
     const { stages, compiler } = this.#compileStages(new Compiler(row, evaluation, this.#budget))
-    const output = new Output(loop.scan, evaluation)
+    const output = new Output(loop)
     const sink = this.#createSink(compiler, output)
     const lastName = this.#last && nameOf(this.#last)
     const limit = lastName === 'limit' ? Number(required(this.#last!.limit, 'the limit').limit) : Infinity
@@ -136,8 +136,8 @@ export class DagTask implements Task {
     const wantedCount = () => (hasFilter ? Infinity : maxRows - output.rowCount)
     // The size of the request stands for the number of columns and functions.
     const workPerPair = 10 + (this.#request.data.length >> 3)
-    if (maxRows > 0) yield* loop.run({ visit, wantedCount, meter: evaluation, workPerPair })
-    yield* loop.runWithPauses(sink.finish(), evaluation)
+    if (maxRows > 0) yield* loop.run({ visit, wantedCount, workPerPair })
+    yield* loop.runWithPauses(sink.finish())
 
     const elapsedMs = loop.clock.now() - startedAt
     const rowCounts = [loop.pairCount, ...stages.map(({ passedCount }) => passedCount), output.rowCount]

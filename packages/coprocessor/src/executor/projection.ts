@@ -8,7 +8,6 @@ import type { Operand } from '../expression/operand.ts'
 /** Evaluates expressions once per row. Their values are the columns of the executors that follow. */
 export class ProjectedRow implements Columns {
   readonly columnCount: number
-  readonly #compiler: Compiler
   readonly #operands: readonly Operand[]
   readonly #writer = new DatumWriter()
   readonly #cell = new Cell()
@@ -17,7 +16,6 @@ export class ProjectedRow implements Columns {
 
   constructor({ exprs }: Projection, compiler: Compiler) {
     this.columnCount = exprs.length
-    this.#compiler = compiler
     this.#operands = exprs.map((expr) => compiler.compile(expr))
   }
 
@@ -26,10 +24,8 @@ export class ProjectedRow implements Columns {
     const writer = this.#writer
     writer.length = 0
     for (let index = 0; index < this.columnCount; index++) {
-      const start = writer.length
-      this.#starts[index] = start
+      this.#starts[index] = writer.length
       this.#operands[index]!.write(writer)
-      this.#compiler.evaluation.spendBytes(writer.length - start)
     }
     this.#datums = writer.view()
   }

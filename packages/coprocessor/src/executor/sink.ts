@@ -1,8 +1,8 @@
-import type { RangeScan } from '@stratakv/core'
-import { KiB } from '@stratakv/core'
+import { KiB, MiB } from '@stratakv/core'
 import type { Chunk } from '@stratakv/proto/tipb'
 import { DatumWriter } from '../codec/datum-writer.ts'
-import type { Evaluation } from '../expression/evaluation.ts'
+import { CoprocessorError } from '../errors.ts'
+import type { ScanLoop } from './scan-loop.ts'
 
 /** The last executor of a request. It receives the rows that pass the filters, and writes the result. */
 export interface Sink {
@@ -13,6 +13,8 @@ export interface Sink {
 }
 
 const chunkBytes = KiB(128)
+/** The event loop copies a response in one piece, so expressions must not make a huge one out of little data. */
+const maxInflatedBytes = MiB(256)
 
 /** The rows of a response, as concatenated datums. */
 export class Output {
@@ -20,18 +22,17 @@ export class Output {
   rowCount = 0
   /** Converts the datums to another format. Set it before the first row. */
   encode: ((datums: Uint8Array) => Uint8Array) | undefined
-  readonly #memory: Pick<RangeScan, 'charge'>
-  readonly #meter: Pick<Evaluation, 'work'>
+  readonly #loop: ScanLoop
   readonly #chunks: Chunk[] = []
+  #totalBytes = 0
 
-  constructor(memory: Pick<RangeScan, 'charge'>, meter: Pick<Evaluation, 'work'>) {
-    this.#meter = meter
-    this.#memory = memory
+  constructor(loop: ScanLoop) {
+    this.#loop = loop
   }
 
   /** Counts memory that an executor holds against the store's quota. */
   charge(bytes: number): void {
-    this.#memory.charge(bytes)
+    this.#loop.scan.charge(bytes)
   }
 
   /** Call after each column of a row, because a row can repeat a large column many times. */
@@ -48,8 +49,12 @@ export class Output {
     const datums = this.writer.take()
     const rowsData = this.encode?.(datums) ?? datums
     this.charge(rowsData.length)
-    this.#meter.work += rowsData.length >> 3
     this.#chunks.push({ rowsData })
+
+    this.#totalBytes += rowsData.length
+    if (this.#totalBytes <= Math.max(maxInflatedBytes, 2 * this.#loop.pairBytes)) return
+    const message = `the result for one region exceeds both ${maxInflatedBytes} bytes and twice the data that was read. Select or group by smaller values`
+    throw new CoprocessorError('COPROCESSOR_LIMIT_EXCEEDED', message)
   }
 
   chunks(): Chunk[] {

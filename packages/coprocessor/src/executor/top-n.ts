@@ -1,7 +1,7 @@
 import type { TopN } from '@stratakv/proto/tipb'
 import { required } from '../errors.ts'
 import type { Compiler } from '../expression/compiler.ts'
-import { type Comparator, type Getter, meteredComparator, retain, sizeOf, type Value } from '../expression/operand.ts'
+import { type Comparator, comparatorOf, type Getter, retain, sizeOf, type Value } from '../expression/operand.ts'
 import type { Output, Sink } from './sink.ts'
 
 interface Entry {
@@ -29,10 +29,9 @@ export class TopNSink implements Sink {
     this.#output = output
     this.#writeRow = writeRow
     this.#limit = Number(limit)
-    const { evaluation } = compiler
     this.#order = orderBy.map(({ expr, desc }) => {
       const { get, type, field } = compiler.compile(required(expr, 'a sort key'))
-      return { get, compare: meteredComparator(type, { field, evaluation }), sign: desc ? -1 : 1 }
+      return { get, compare: comparatorOf(type, field.collate), sign: desc ? -1 : 1 }
     })
   }
 

@@ -7,6 +7,7 @@ import { blacklistAdvice, malformed, required, unsupported } from '../errors.ts'
 import { scalarFunctions } from '../functions/function-table.ts'
 import { checkArity } from '../functions/scalar-function.ts'
 import { signatures } from '../functions/signatures.ts'
+import { countBytes } from '../step-budget.ts'
 import type { Evaluation } from './evaluation.ts'
 import { exprType } from './expr-type.ts'
 import { callOperand, columnOperand, constantOperand, type Operand } from './operand.ts'
@@ -28,6 +29,8 @@ const constantFlags: Readonly<Record<number, number>> = {
 }
 /** As TiKV's `end-point-recursion-limit`. A chain of ANDs or ORs counts as one level. */
 const maxDepth = 1000
+/** What a call or a column counts as while a plan is built. This limits their number, and thereby a row's work on small values. */
+export const planNodeBytes = 24
 
 /** Turns TiDB's expressions into operands that evaluate them for the current row. */
 export class Compiler {
@@ -53,6 +56,7 @@ export class Compiler {
 
   column(offset: number): () => Cell {
     if (offset < 0 || offset >= this.#row.columnCount) throw malformed(`a row has no column ${offset}`)
+    countBytes(planNodeBytes)
     return this.#row.reader(offset)
   }
 
@@ -63,6 +67,7 @@ export class Compiler {
   #call(expr: Expr, field: FieldType, depth: number): Operand {
     const definition = scalarFunctions.get(expr.sig)
     if (definition === undefined) throw unsupported(`the function with the signature ${expr.sig}. ${blacklistAdvice}`)
+    countBytes(planNodeBytes)
     this.hasQuotient ||= expr.sig === signatures.DivideDecimal
     const args = this.#flatten(expr).map((child) => this.compile(child, depth + 1))
     checkArity(definition.arity, args.length)

@@ -1,10 +1,9 @@
-import { type Context, createContext, Script } from 'node:vm'
-import { type Clock, MiB, type Random, ServerIsBusyError } from '@stratakv/core'
+import { type Clock, MiB, type Random } from '@stratakv/core'
 import type { DAGRequest, SqlError } from '@stratakv/proto/tipb'
-import type { Meter } from '../codec/json.ts'
 import { atUnixMs, type Time, zeroTime } from '../codec/time.ts'
 import { TimeZone } from '../codec/time-zone.ts'
-import { malformed, mysqlError, StatementError, unsupported } from '../errors.ts'
+import { malformed, mysqlError, StatementError } from '../errors.ts'
+import { countScanned } from '../step-budget.ts'
 
 /** Bits of `DAGRequest.flags`, which follow from the kind of statement and the SQL mode. */
 const statementFlags = {
@@ -28,16 +27,6 @@ const sqlModes = {
 const maxWarnings = 64
 /** The default of TiDB's `max_allowed_packet`. */
 const maxResultBytes = MiB(64)
-/** A row cannot be interrupted. This keeps it from blocking the store for more than about a second, or allocating 200 MB. */
-const maxWorkPerRow = 100_000_000
-const workPerMs = 100_000
-/** Code that needs less CPU time than this is not to blame if it takes longer: the process was paused or throttled. */
-const maxShortRunMs = 250
-const tooMuchWork = () =>
-  unsupported('an expression that needs this much time or memory for a single row, because it would block the store')
-
-/** Only a script can be given a timeout. */
-let interruptible: { readonly script: Script; readonly context: Context } | undefined
 
 /**
  * The line of TiDB that the store serves. Requests do not tell, but a few functions have changed their results in 6.2 and
@@ -52,13 +41,11 @@ export interface EvaluationDeps {
 }
 
 /** What the expressions of one request share: the settings of the SQL session, and the warnings. */
-export class Evaluation implements Meter {
+export class Evaluation {
   readonly deps: EvaluationDeps
   readonly timeZone: TimeZone
   readonly warnings: SqlError[] = []
   warningCount = 0
-  /** A measure of the computation since the last chance to yield, in steps of roughly 10 ns. */
-  work = 0
   /** True once a function has used the clock, after which the result must not be cached. */
   isVolatile = false
   /** Which dates a conversion may return. */
@@ -95,51 +82,10 @@ export class Evaluation implements Meter {
     return (this.#flags & (statementFlags.insert | statementFlags.loadData)) !== 0
   }
 
-  spend(steps: number): void {
-    this.work += steps
-    if (this.work > maxWorkPerRow) throw tooMuchWork()
-  }
-
-  /** Runs short code that cannot count its steps, and spends the time that it takes. */
-  measure<T>(run: () => T): T {
-    const { clock } = this.deps
-    const startedAt = clock.now()
-    const result = run()
-    this.spend(Math.ceil(Math.min(clock.now() - startedAt, maxShortRunMs) * workPerMs))
-    return result
-  }
-
-  /**
-   * Like `measure`, but ends `run` at any point once the row has no time left. That costs the start of a thread.
-   * @throws ServerIsBusyError if the time has passed while the process was hardly running, so that TiDB retries
-   */
-  measureWithTimeout<T>(run: () => T): T {
-    interruptible ??= { script: new Script('run()'), context: createContext() }
-    const { script, context } = interruptible
-    const timeout = 1 + Math.max(0, Math.floor((maxWorkPerRow - this.work) / workPerMs))
-    const runningMs = startRunningTime(this.deps.clock)
-    context.run = run
-    try {
-      const result: T = script.runInContext(context, { timeout, displayErrors: false })
-      this.spend(Math.ceil(runningMs() * workPerMs))
-      return result
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error
-      if (this.work / workPerMs + runningMs() > maxShortRunMs) throw tooMuchWork()
-      throw new ServerIsBusyError('the store got too little CPU time to evaluate an expression')
-    } finally {
-      context.run = undefined
-    }
-  }
-
-  spendBytes(byteCount: number): void {
-    this.spend(10 + Math.floor(byteCount / 2))
-  }
-
   /** Call before creating a string. If it returns false, the string is too long and the result is NULL. */
   mayAllocate(functionName: string, byteCount: number): boolean {
     if (byteCount <= this.#maxResultBytes) {
-      this.spendBytes(byteCount)
+      countScanned(byteCount)
       return true
     }
     const message = `Result of ${functionName}() was larger than max_allowed_packet (${this.#maxResultBytes}) - truncated`
@@ -200,16 +146,6 @@ export class Evaluation implements Meter {
     if (this.#onDivisionByZero === 'fail') throw new StatementError(mysqlError.divisionByZero, 'Division by 0')
     if (this.#onDivisionByZero === 'warn') this.warn(mysqlError.divisionByZero, 'Division by 0')
     return null
-  }
-}
-
-/** Returns a function for the milliseconds that this thread has run since, at most. CPU time includes the other threads. */
-function startRunningTime(clock: Clock): () => number {
-  const startedAt = clock.now()
-  const usageAtStart = process.cpuUsage()
-  return () => {
-    const { user, system } = process.cpuUsage(usageAtStart)
-    return Math.min(clock.now() - startedAt, (user + system) / 1000)
   }
 }
 

@@ -1,11 +1,10 @@
-import { unsupported } from '../errors.ts'
+import { countScanned } from '../step-budget.ts'
 import type { Collation } from './collation.ts'
 
 const anyCharacter = -1
 /** Added to a byte that is not part of a valid character, which puts it above all code points and weights. */
 const invalidByteBase = 0x110000
-/** A match cannot be interrupted. This limit keeps a hostile pattern from blocking the store for more than about 0.1 s. */
-const maxRetriedSteps = 30_000_000
+const maxShortAttemptLength = 32
 
 /** Allocating an array for each row would cost more than the match. */
 const scratch = new Int32Array(1024)
@@ -40,8 +39,6 @@ function charactersOf(text: Uint8Array, { isBinary }: Collation): Int32Array {
 
 /** A pattern of LIKE, as the segments between its `%` signs. */
 export class LikePattern {
-  /** The number of characters that the last match has compared. */
-  steps = 0
   readonly #collation: Collation
   readonly #segments: number[][] = [[]]
 
@@ -66,12 +63,10 @@ export class LikePattern {
     const prefix = segments[0]!
     // Most rows fail within their first bytes, so the prefix is compared before the whole text is decoded.
     for (let at = 0; at < prefix.length && text[at]! < 0x80; at++) {
-      this.steps = at + 1
       if (prefix[at] !== anyCharacter && prefix[at] !== this.#classOf(text[at]!)) return false
     }
     const classes = charactersOf(text, this.#collation)
     for (let at = 0; at < classes.length; at++) classes[at] = this.#classOf(classes[at]!)
-    this.steps = classes.length
     const suffix = segments.at(-1)!
     if (segments.length === 1) return classes.length === prefix.length && this.#matchesAt(classes, 0, prefix)
     const end = classes.length - suffix.length
@@ -81,11 +76,7 @@ export class LikePattern {
     let at = prefix.length
     for (let index = 1; index < segments.length - 1; index++) {
       const segment = segments[index]!
-      while (at + segment.length <= end && !this.#matchesAt(classes, at, segment)) {
-        at++
-        if (this.steps > maxRetriedSteps + 4 * classes.length)
-          throw unsupported('a LIKE pattern that almost matches at so many positions of a long string')
-      }
+      while (at + segment.length <= end && !this.#matchesAt(classes, at, segment)) at++
       at += segment.length
       if (at > end) return false
     }
@@ -104,7 +95,8 @@ export class LikePattern {
   #matchesAt(classes: Int32Array, start: number, segment: readonly number[]): boolean {
     let at = 0
     while (at < segment.length && (segment[at] === classes[start + at] || segment[at] === anyCharacter)) at++
-    this.steps += at + 1
+    // A short attempt at each position is linear in the text, which has been counted.
+    if (at > maxShortAttemptLength) countScanned(at)
     return at === segment.length
   }
 }

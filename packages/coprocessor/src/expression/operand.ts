@@ -9,6 +9,7 @@ import { isUnsigned, mysqlType, precisionOf, type ValueType, valueTypeOf } from 
 import { compareJson, decodeJson, type Json } from '../codec/json.ts'
 import { compareTimes, packTime, type Time } from '../codec/time.ts'
 import { malformed, unsupported } from '../errors.ts'
+import { countBytes, countScanned } from '../step-budget.ts'
 import { collationOf } from './collation.ts'
 import type { Evaluation } from './evaluation.ts'
 
@@ -49,6 +50,26 @@ function finite(value: number): number {
   return value
 }
 
+/** Every string and document that an operand returns is counted, before a function can work on it. */
+function counted(bytes: Uint8Array): Uint8Array {
+  countBytes(bytes.length)
+  return bytes
+}
+
+/** Values of the other types have a small, fixed size. */
+function countingGetter(type: ValueType, get: Getter): Getter {
+  if (type !== 'string' && type !== 'json') return get
+  return () => {
+    const value = get()
+    if (value !== null) countBytes(byteCountOf(type, value))
+    return value
+  }
+}
+
+function byteCountOf(type: 'string' | 'json', value: Value): number {
+  return (type === 'json' ? (value as Json).payload : (value as Uint8Array)).length
+}
+
 function decoderOf(field: FieldType, evaluation: Evaluation): (cell: Cell) => Value {
   const precision = precisionOf(field)
   switch (valueTypeOf(field)) {
@@ -62,17 +83,14 @@ function decoderOf(field: FieldType, evaluation: Evaluation): (cell: Cell) => Va
     case 'decimal':
       return (cell) => cell.decimal()
     case 'string':
-      return (cell) => cell.string()
+      return (cell) => counted(cell.string())
     case 'json':
-      return (cell) => decodeJson(cell.json())
+      return (cell) => decodeJson(counted(cell.json()))
     case 'duration':
       return (cell) => ({ micros: Math.trunc(Number(cell.int()) / 1000), precision })
     case 'time':
       if (field.tp !== mysqlType.timestamp) return (cell) => cell.time(field.tp, precision)
-      return (cell) => {
-        evaluation.work += 100
-        return evaluation.timeZone.fromUtc(cell.time(field.tp, precision))
-      }
+      return (cell) => evaluation.timeZone.fromUtc(cell.time(field.tp, precision))
     default:
       return (cell) => cell.int()
   }
@@ -91,13 +109,17 @@ export function constantOperand(field: FieldType, cell: Cell, evaluation: Evalua
   const type = cell.flag === flag.null ? 'null' : valueTypeOf(field)
   // Unlike a FLOAT column, a constant of that type has not been rounded.
   const value = type === 'null' ? null : type === 'real' ? finite(cell.real()) : decoderOf(field, evaluation)(cell)
-  return { field, type, isConstant: true, get: () => value, write: (writer) => writer.cell(cell) }
+  const get = type === 'string' ? () => counted(value as Uint8Array) : countingGetter(type, () => value)
+  return { field, type, isConstant: true, get, write: (writer) => writer.cell(cell) }
 }
 
 /** The result of a function. An integer is signed or unsigned according to `field`. */
 export function callOperand(field: FieldType, type: ScalarType, evaluate: Getter, { timeZone }: Evaluation): Operand {
   const asUnsigned = isUnsigned(field) || field.tp === mysqlType.bit
-  const get = type === 'int' ? mapValue(evaluate as Getter<Int>, (value) => reinterpret(value, asUnsigned)) : evaluate
+  const get =
+    type === 'int'
+      ? mapValue(evaluate as Getter<Int>, (value) => reinterpret(value, asUnsigned))
+      : countingGetter(type, evaluate)
   const encoders: { [Type in ScalarType]: (writer: DatumWriter, value: Values[Type]) => void } = {
     int: (writer, value) => writer.int(value, asUnsigned),
     real: (writer, value) => writer.real(value),
@@ -122,7 +144,7 @@ export function getterAs<Type extends ValueType>(operand: Operand, type: Type): 
   if (operand.type === 'enum' && type === 'string') {
     return convert((index) => {
       if (index < 0 || index > field.elems.length) throw malformed(`the ENUM has no element ${index}`)
-      return field.elems[Number(index) - 1] ?? emptyBytes
+      return counted(field.elems[Number(index) - 1] ?? emptyBytes)
     })
   }
   if (operand.type === 'int' && type === 'decimal') return convert(decimalOf)
@@ -167,19 +189,13 @@ const comparators: { readonly [Type in ValueType]?: Comparator<Values[Type]> } =
 
 /** @param collate the collation ID of a field type; used only for strings */
 export function comparatorOf(type: ValueType, collate: number): Comparator {
-  return (type === 'string' ? collationOf(collate).compare : (comparators[type] ?? compareNumbers)) as Comparator
-}
-
-/** Comparing strings or documents takes time in proportion to their size, which a function can make large. */
-export function meteredComparator(
-  type: ValueType,
-  { field, evaluation }: { readonly field: FieldType; readonly evaluation: Evaluation },
-): Comparator {
-  const compare = comparatorOf(type, field.collate)
+  const compare = (
+    type === 'string' ? collationOf(collate).compare : (comparators[type] ?? compareNumbers)
+  ) as Comparator
   if (type !== 'string' && type !== 'json') return compare
-  const byteCount = (value: Value) => (type === 'json' ? (value as Json).payload : (value as Uint8Array)).length
   return (left, right) => {
-    evaluation.spend(10 + byteCount(left) + byteCount(right))
+    // A value can be compared many times, also with those of later rows.
+    countScanned(byteCountOf(type, left) + byteCountOf(type, right))
     return compare(left, right)
   }
 }

@@ -28,7 +28,6 @@ const notSpaceInBinary = /[^\S\t-\r ]/g
 
 /** The text of a string that is to be parsed, without the white space around it. */
 export function trimmedText(bytes: Uint8Array, field: FieldType, evaluation: Evaluation): string {
-  evaluation.spend(50 + bytes.length)
   const notSpace = isBinary(field) && field.tp !== mysqlType.json ? notSpaceInBinary : notSpaceInText
   return textOf(bytes).replace(notSpace, '\ufffd').trim()
 }
@@ -69,7 +68,7 @@ function convertToNumber<To>(
     if (content.kind === 'boolean') return conversions.int(Number(content.value))
     if (typeof content.value === 'bigint') return conversions.int(toInt(content.value))
     if (typeof content.value === 'number') return conversions.real(content.value)
-    evaluation.incorrectValue(typeName, formatJson(value, evaluation))
+    evaluation.incorrectValue(typeName, formatJson(value))
     return conversions.int(0)
   }
   const literal = (bytes: Uint8Array) => {

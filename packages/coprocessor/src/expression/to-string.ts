@@ -34,7 +34,7 @@ export function formatReal(value: number, isFloat = false): string {
 }
 
 /** Converts a value of any type to a string. */
-export function stringGetter(source: Operand, evaluation: Evaluation): Getter<Uint8Array> {
+export function stringGetter(source: Operand): Getter<Uint8Array> {
   const { tp } = source.field
   if (tp === mysqlType.bit) return getterAs(source, 'string')
   return convert(source, 'string', {
@@ -44,7 +44,7 @@ export function stringGetter(source: Operand, evaluation: Evaluation): Getter<Ui
     string: (bytes) => bytes,
     time: (time) => bytesOf(formatTime(time)),
     duration: (duration) => bytesOf(formatDuration(duration)),
-    json: (json) => bytesOf(formatJson(json, evaluation)),
+    json: (json) => bytesOf(formatJson(json)),
   })
 }
 
@@ -62,9 +62,8 @@ export function jsonGetter(source: Operand, target: FieldType, evaluation: Evalu
       hasMoreTypes ? jsonDuration(duration) : jsonString(bytesOf(formatDuration({ ...duration, precision: 6 }))),
     json: (json) => json,
     string(bytes) {
-      evaluation.spendBytes(bytes.length)
       if (hasMoreTypes && isBinary(field)) return jsonOpaque(field.tp, bytes)
-      return target.flag & fieldFlag.parseToJson ? parseJson(bytes, evaluation) : jsonString(bytes)
+      return target.flag & fieldFlag.parseToJson ? parseJson(bytes) : jsonString(bytes)
     },
   })
 }

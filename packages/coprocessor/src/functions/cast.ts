@@ -77,7 +77,6 @@ function hasFixedScale({ flen, decimal }: FieldType): boolean {
 function fitString(bytes: Uint8Array, field: FieldType, evaluation: Evaluation): Uint8Array | null {
   const { flen } = field
   if (bytes.length > flen) {
-    evaluation.spend(bytes.length)
     const isMultibyte = ['utf8', 'utf8mb4', 'gbk'].includes(field.charset)
     const length = isMultibyte ? characterCount(bytes) : bytes.length
     if (length <= flen) return bytes
@@ -109,7 +108,7 @@ const casts: { readonly [Type in ScalarType]: (call: Call) => Getter<Values[Type
     return isUnsigned(field) ? mapValue(get, (value) => (value.unscaled < 0n ? zeroDecimal : value)) : get
   },
   string({ args, field, evaluation }) {
-    const get = stringGetter(args[0]!, evaluation)
+    const get = stringGetter(args[0]!)
     return field.flen < 0 || args[0]!.type === 'json'
       ? get
       : mapValue(get, (bytes) => fitString(bytes, field, evaluation))
@@ -122,7 +121,6 @@ const castTo = <Type extends ScalarType>(type: Type) => define(1, type, casts[ty
 
 function transcode(convert: typeof encodeText, charsetOf: (call: Call) => string) {
   return strict(['string'], 'string', (bytes, call) => {
-    call.evaluation.spend(10 + bytes.length)
     const result = convert(bytes, charsetOf(call))
     if (result !== undefined) return result
     const start = asBuffer(bytes).toString('hex', 0, 16).toUpperCase()

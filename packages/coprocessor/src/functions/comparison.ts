@@ -6,7 +6,6 @@ import {
   type Getter,
   getterAs,
   mapValue,
-  meteredComparator,
   type Operand,
   type ScalarType,
   type Value,
@@ -27,7 +26,7 @@ function comparison(accepts: (order: number) => boolean, isNullSafe = false) {
   return (type: ScalarType) =>
     define(2, 'int', (call) => {
       const [left, right] = call.args.map((arg) => getterAs(arg, type)) as [Getter, Getter]
-      const compare = meteredComparator(type, call)
+      const compare = comparatorOf(type, call.field.collate)
       return () => {
         const a = left()
         const b = right()
@@ -42,11 +41,11 @@ function inList(type: ScalarType): ScalarFunction {
   return define(atLeast(1), 'int', (call) => {
     const [subject, ...list] = call.args
     const get: Getter = getterAs(subject!, type)
-    const compare = meteredComparator(type, call)
+    const compare = comparatorOf(type, call.field.collate)
     // The equality of JSON numbers is not transitive, so they cannot be searched in order.
     const isSearched = (item: Operand) => item.isConstant && type !== 'json'
     const constants = list.filter(isSearched).map((item) => getterAs(item, type)())
-    const sorted = (constants.filter((value) => value !== null) as Value[]).sort(comparatorOf(type, call.field.collate))
+    const sorted = (constants.filter((value) => value !== null) as Value[]).sort(compare)
     const others = list.filter((item) => !isSearched(item)).map((item): Getter => getterAs(item, type))
     return () => {
       const value = get()
@@ -76,7 +75,7 @@ function positionIn(type: ScalarType): ScalarFunction {
       (arg): Getter =>
         type === 'int' ? mapValue(getterAs(arg, type), (value) => reinterpret(value, false)) : getterAs(arg, type),
     )
-    const compare = meteredComparator(type, call)
+    const compare = comparatorOf(type, call.field.collate)
     return () => {
       const value = get!()
       if (value === null) return 0
@@ -86,7 +85,7 @@ function positionIn(type: ScalarType): ScalarFunction {
   })
 }
 
-const like = define(3, 'int', ({ args, field, evaluation }) => {
+const like = define(3, 'int', ({ args, field }) => {
   const [subject, source, escapeCharacter] = args as [Operand, Operand, Operand]
   const [getText, getSource] = [getterAs(subject, 'string'), getterAs(source, 'string')]
   const getEscape = getterAs(escapeCharacter, 'int')
@@ -94,16 +93,13 @@ const like = define(3, 'int', ({ args, field, evaluation }) => {
   const getPattern = onceIfConstant([source, escapeCharacter], () => {
     const [bytes, character] = [getSource(), getEscape()]
     if (bytes === null || character === null) return null
-    evaluation.spend(10 * bytes.length)
     return new LikePattern(bytes, Number(BigInt(character) & 0xffn), collation)
   })
   return () => {
     const text = getText()
     const pattern = getPattern()
     if (text === null || pattern === null) return null
-    const matches = pattern.matches(text)
-    evaluation.spend(pattern.steps)
-    return Number(matches)
+    return Number(pattern.matches(text))
   }
 })
 
@@ -141,7 +137,7 @@ export const comparisonFunctions = {
   FieldReal: positionIn('real'),
   FieldString: positionIn('string'),
   Strcmp: strict(['string', 'string'], 'int', (left, right, call) =>
-    Math.sign(meteredComparator('string', call)(left, right)),
+    Math.sign(comparatorOf('string', call.field.collate)(left, right)),
   ),
   LikeSig: like,
 } satisfies FunctionFamily

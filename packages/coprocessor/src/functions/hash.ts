@@ -5,10 +5,7 @@ import { mysqlError } from '../errors.ts'
 import { type Call, type FunctionFamily, strict } from './scalar-function.ts'
 
 function digest(algorithm: 'md5' | 'sha1') {
-  return strict(['string'], 'string', (bytes, { evaluation }) => {
-    evaluation.spendBytes(400 + bytes.length)
-    return bytesOf(createHash(algorithm).update(bytes).digest('hex'))
-  })
+  return strict(['string'], 'string', (bytes) => bytesOf(createHash(algorithm).update(bytes).digest('hex')))
 }
 
 /** From the start of the Gregorian calendar to 1970, in units of 100 ns. */
@@ -28,10 +25,7 @@ function uuid({ evaluation }: Call): Uint8Array {
 export const hashFunctions = {
   MD5: digest('md5'),
   SHA1: digest('sha1'),
-  CRC32: strict(['string'], 'int', (bytes, { evaluation }) => {
-    evaluation.spendBytes(bytes.length)
-    return crc32(bytes)
-  }),
+  CRC32: strict(['string'], 'int', (bytes) => crc32(bytes)),
   UncompressedLength: strict(['string'], 'int', (bytes, { evaluation }) => {
     if (bytes.length > 4) return asBuffer(bytes).readUInt32LE()
     if (bytes.length > 0) evaluation.warn(mysqlError.zlibData, 'ZLIB: Input data corrupted')

@@ -12,7 +12,6 @@ import {
   jsonLiteral,
   jsonObject,
   jsonType,
-  type Meter,
   memberOf,
   membersOf,
 } from '../codec/json.ts'
@@ -22,15 +21,7 @@ import { asBuffer, bytesOf, checkUtf8, textOf } from '../codec/text.ts'
 import { malformed, mysqlError, StatementError } from '../errors.ts'
 import type { Evaluation } from '../expression/evaluation.ts'
 import { type Getter, getterAs, mapValue, type Operand } from '../expression/operand.ts'
-import {
-  allValues,
-  atLeast,
-  type Call,
-  define,
-  type FunctionFamily,
-  onceIfConstant,
-  strict,
-} from './scalar-function.ts'
+import { allValues, atLeast, define, type FunctionFamily, onceIfConstant, strict } from './scalar-function.ts'
 
 const jsonNull = jsonLiteral(null)
 const isObject = ({ type }: Json) => type === jsonType.object
@@ -39,7 +30,6 @@ const isArray = ({ type }: Json) => type === jsonType.array
 /** @param selects `one` rejects wildcards and ranges */
 function pathGetter(operand: Operand, evaluation: Evaluation, selects: 'one' | 'many'): Getter<JsonPath> {
   const parse = (bytes: Uint8Array) => {
-    evaluation.spend(100 + 20 * bytes.length)
     const path = parseJsonPath(bytes, evaluation.deps.dialect !== '6.1')
     if (selects === 'many' || !path.selectsMany) return path
     const message = 'In this situation, path expressions may not contain the * and ** tokens or an array range.'
@@ -66,7 +56,7 @@ function selectionGetter(document: Operand, path: Operand | undefined, evaluatio
   const getPath = pathGetter(path, evaluation, 'one')
   return mapValue(get, (json) => {
     const parsed = getPath()
-    return parsed && (selectJson(json, parsed, evaluation)[0] ?? null)
+    return parsed && (selectJson(json, parsed)[0] ?? null)
   })
 }
 
@@ -87,21 +77,17 @@ function typeNameOf(json: Json): string {
 }
 
 /** Adjacent objects become one, and then everything becomes one array. */
-function merge(documents: readonly Json[], meter: Meter, depth: number): Json {
+function merge(documents: readonly Json[], depth: number): Json {
   checkDepth(depth)
   const runs: Json[][] = []
   for (const json of documents) {
-    meter.spend(20 * countOf(json))
     if (isObject(json) && runs.length > 0 && isObject(runs.at(-1)![0]!)) runs.at(-1)!.push(json)
     else runs.push([json])
   }
-  const combine = (earlier: Json, later: Json) => merge([earlier, later], meter, depth + 1)
-  const merged = runs.map((run) => (run.length === 1 ? run[0]! : jsonObject(run.flatMap(membersOf), meter, combine)))
+  const combine = (earlier: Json, later: Json) => merge([earlier, later], depth + 1)
+  const merged = runs.map((run) => (run.length === 1 ? run[0]! : jsonObject(run.flatMap(membersOf), combine)))
   if (merged.length === 1) return merged[0]!
-  return jsonArray(
-    merged.flatMap((json) => (isArray(json) ? childrenOf(json) : [json])),
-    meter,
-  )
+  return jsonArray(merged.flatMap((json) => (isArray(json) ? childrenOf(json) : [json])))
 }
 
 /** Searching an array once for each of this many values costs more than indexing it. */
@@ -109,27 +95,23 @@ const minIndexedCount = 8
 const maxIndexedBytes = 256
 
 /** Returns a test for whether a short value is an element of the array, with the same bytes. */
-function indexElements(array: Json, meter: Meter): (value: Json) => boolean {
-  meter.spend(200 * countOf(array))
+function indexElements(array: Json): (value: Json) => boolean {
   const isShort = ({ payload }: Json) => payload.length <= maxIndexedBytes
   const keyOf = ({ type, payload }: Json) => `${type} ${asBuffer(payload).toString('latin1')}`
   const keys = new Set(childrenOf(array).filter(isShort).map(keyOf))
   return (value) => isShort(value) && keys.has(keyOf(value))
 }
 
-function contains(json: Json, candidate: Json, meter: Meter, depth: number): boolean {
+function contains(json: Json, candidate: Json, depth: number): boolean {
   checkDepth(depth)
-  meter.spend(150 + 50 * countOf(candidate))
-  const recurse = (outer: Json | undefined, inner: Json) =>
-    outer !== undefined && contains(outer, inner, meter, depth + 1)
+  const recurse = (outer: Json | undefined, inner: Json) => outer !== undefined && contains(outer, inner, depth + 1)
   if (isObject(json))
     return isObject(candidate) && membersOf(candidate).every(([key, value]) => recurse(memberOf(json, key), value))
   if (!isArray(json)) {
-    meter.spendBytes(Math.min(json.payload.length, candidate.payload.length))
     return compareJson(json, candidate) === 0
   }
   if (isArray(candidate)) {
-    const isElement = countOf(candidate) < minIndexedCount ? undefined : indexElements(json, meter)
+    const isElement = countOf(candidate) < minIndexedCount ? undefined : indexElements(json)
     return childrenOf(candidate).every((element) => isElement?.(element) || recurse(json, element))
   }
   for (let index = 0, count = countOf(json); index < count; index++)
@@ -143,15 +125,14 @@ function modify(kind: 'set' | 'insert') {
     const pathGetters = pairs.map(([path]) => pathGetter(path, evaluation, 'one'))
     const valueGetters = pairs.map(([, value]) => valueGetter(value))
     const edit = (json: Json, path: JsonPath, index: number) =>
-      editJson(json, path, { kind, value: valueGetters[index]!() }, evaluation)
+      editJson(json, path, { kind, value: valueGetters[index]!() })
     return mapValue(getterAs(document!, 'json'), (json) => allValues(pathGetters)?.reduce(edit, json) ?? null)
   })
 }
 
-function unquote(bytes: Uint8Array, { evaluation }: Call): Uint8Array {
+function unquote(bytes: Uint8Array): Uint8Array {
   const quote = 0x22
   if (bytes.length < 2 || bytes[0] !== quote || bytes.at(-1) !== quote) return bytes
-  evaluation.spend(50 + 2 * bytes.length)
   return bytesOf(parseJsonText(textOf(checkUtf8(bytes))) as string)
 }
 
@@ -167,7 +148,7 @@ export const jsonFunctions = {
     const getCandidate = getterAs(candidate!, 'json')
     return mapValue(selectionGetter(document!, path, evaluation), (json) => {
       const value = getCandidate()
-      return value && Number(contains(json, value, evaluation, 0))
+      return value && Number(contains(json, value, 0))
     })
   }),
   JsonExtractSig: define(atLeast(2), 'json', ({ args: [document, ...rest], evaluation }) => {
@@ -176,23 +157,17 @@ export const jsonFunctions = {
     const isOld = evaluation.deps.dialect === '6.1'
     return mapValue(getterAs(document!, 'json'), (json) => {
       const paths = allValues(pathGetters) ?? []
-      const found = paths.flatMap((path) =>
-        isOld ? selectJson(json, path, evaluation) : distinct(selectJson(json, path, evaluation)),
-      )
+      const found = paths.flatMap((path) => (isOld ? selectJson(json, path) : distinct(selectJson(json, path))))
       if (found.length === 0) return null
       const isSingle = isOld ? found.length === 1 : !paths[0]!.selectsMany
-      return paths.length === 1 && isSingle ? found[0]! : jsonArray(found, evaluation)
+      return paths.length === 1 && isSingle ? found[0]! : jsonArray(found)
     })
   }),
-  JsonArraySig: define(atLeast(0), 'json', ({ args, evaluation }) => {
+  JsonArraySig: define(atLeast(0), 'json', ({ args }) => {
     const getters = args.map(valueGetter)
-    return () =>
-      jsonArray(
-        getters.map((get) => get()),
-        evaluation,
-      )
+    return () => jsonArray(getters.map((get) => get()))
   }),
-  JsonObjectSig: define(atLeast(0), 'json', ({ args, evaluation }) => {
+  JsonObjectSig: define(atLeast(0), 'json', ({ args }) => {
     const getters = pairsOf(args).map(([key, value]) => {
       const [getKey, getValue] = [getterAs(key, 'string'), valueGetter(value)]
       return (): JsonMember => {
@@ -201,17 +176,13 @@ export const jsonFunctions = {
         throw new StatementError(mysqlError.jsonNullKey, 'JSON documents may not contain NULL member names.')
       }
     })
-    return () =>
-      jsonObject(
-        getters.map((get) => get()),
-        evaluation,
-      )
+    return () => jsonObject(getters.map((get) => get()))
   }),
-  JsonMergeSig: define(atLeast(2), 'json', ({ args, evaluation }) => {
+  JsonMergeSig: define(atLeast(2), 'json', ({ args }) => {
     const getters = args.map((arg) => getterAs(arg, 'json'))
     return mapValue(
       () => allValues(getters),
-      (documents) => merge(documents, evaluation, 0),
+      (documents) => merge(documents, 0),
     )
   }),
   JsonSetSig: modify('set'),
@@ -219,7 +190,7 @@ export const jsonFunctions = {
   JsonRemoveSig: define(atLeast(2), 'json', ({ args: [document, ...rest], evaluation }) => {
     const pathGetters = rest.map((path) => pathGetter(path, evaluation, 'one'))
     const remove = (json: Json, path: JsonPath) => {
-      if (path.legs.length > 0) return editJson(json, path, { kind: 'remove' }, evaluation)
+      if (path.legs.length > 0) return editJson(json, path, { kind: 'remove' })
       throw new StatementError(mysqlError.jsonVacuousPath, "The path expression '$' is not allowed in this context.")
     }
     return mapValue(getterAs(document!, 'json'), (json) => allValues(pathGetters)?.reduce(remove, json) ?? null)

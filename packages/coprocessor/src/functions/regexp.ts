@@ -5,6 +5,7 @@ import { characterCount, checkUtf8, skipCharacters, textOf } from '../codec/text
 import { mysqlError, StatementError } from '../errors.ts'
 import type { Evaluation } from '../expression/evaluation.ts'
 import { type Getter, getterAs, mapValue } from '../expression/operand.ts'
+import { requireWorker } from '../step-budget.ts'
 import { allValues, type Call, define, type FunctionFamily, onceIfConstant } from './scalar-function.ts'
 
 // RE2 is what TiDB uses too. One search takes time in proportion to the text times the size of the pattern.
@@ -17,36 +18,22 @@ const caseInsensitiveCollations: readonly number[] = [
   collationId.utf8mb4UnicodeCi,
 ]
 const matchFlags: Readonly<Record<string, number>> = { i: RE2JS.CASE_INSENSITIVE, m: RE2JS.MULTILINE, s: RE2JS.DOTALL }
-/** RE2 rejects nested repetitions whose counts multiply to more than this. */
-const maxRepeatCount = 1000
-/** Up to this product of the sizes of the text and the pattern, even finding all matches, which is quadratic, needs no timeout. */
-const maxShortSearchSize = 10_000
 
 function regexpError(reason: string): StatementError {
   return new StatementError(mysqlError.regexp, `Got error '${reason.slice(0, 200)}' from regexp`)
 }
 
-function compilePattern(source: string, matchType: string, { field, evaluation }: Call): RE2JS {
+function compilePattern(source: string, matchType: string, { field }: Call): RE2JS {
   if (source === '') throw regexpError('Empty pattern is invalid')
   let flags = caseInsensitiveCollations.includes(-field.collate) ? RE2JS.CASE_INSENSITIVE : 0
   for (const letter of matchType) {
     if (letter !== 'c' && matchFlags[letter] === undefined) throw regexpError('Invalid match type')
     flags = letter === 'c' ? flags & ~RE2JS.CASE_INSENSITIVE : flags | matchFlags[letter]!
   }
-  evaluation.spend(2000 + 200 * source.length)
-  // The compiler copies what is repeated.
-  const counts = [...source.matchAll(/(\d{1,4}),?\}/g)].map(([, count]) => Math.max(1, Number(count)))
-  evaluation.spend(
-    200 *
-      source.length *
-      Math.min(
-        counts.reduce((product, count) => product * count, 1),
-        maxRepeatCount,
-      ),
-  )
+  // Even a short pattern can take long: repetitions are copied, and ignoring case visits every character of a range.
+  requireWorker()
   try {
-    // Even a short pattern can take long: ignoring case visits every character of a range.
-    return evaluation.measureWithTimeout(() => RE2JS.compile(source, flags))
+    return RE2JS.compile(source, flags)
   } catch (error) {
     throw error instanceof RE2JSException ? regexpError(error.message) : error
   }
@@ -67,33 +54,26 @@ class Search {
   readonly skipped: Uint8Array
   readonly text: Uint8Array
   readonly matcher: Matcher
-  readonly #evaluation: Evaluation
-  readonly #isShort: boolean
 
-  constructor(pattern: RE2JS, bytes: Uint8Array, position: number, evaluation: Evaluation) {
-    evaluation.spend(100 + 2 * bytes.length)
-    this.#isShort = bytes.length * pattern.programSize() <= maxShortSearchSize
+  constructor(pattern: RE2JS, bytes: Uint8Array, position: number) {
+    requireWorker()
     const start = skipCharacters(checkUtf8(bytes), 0, position - 1)
     if (position < 1 || (position > 1 && start === bytes.length))
       throw regexpError('Index out of bounds in regular expression search.')
     this.skipped = bytes.subarray(0, start)
-    // In a string, the library finds literals with `indexOf`, which is quadratic and which a timeout cannot interrupt.
+    // In a string, the library finds literals with `indexOf`, which is quadratic.
     this.text = new Uint8Array(bytes.buffer, bytes.byteOffset + start, bytes.length - start)
     this.matcher = pattern.matcher(this.text)
-    this.#evaluation = evaluation
   }
 
   /** Moves the matcher to each match, and calls `isLast` with its number, from 1. Returns whether that has returned true. */
   visitMatches(isLast: (count: number) => boolean): boolean {
     const { matcher } = this
-    const run = () => {
-      for (let count = 0, previousEnd = -1; matcher.find(); previousEnd = matcher.end()) {
-        // As in Go and Rust, an empty match right after another one does not count.
-        if (matcher.end() > previousEnd && isLast(++count)) return true
-      }
-      return false
+    for (let count = 0, previousEnd = -1; matcher.find(); previousEnd = matcher.end()) {
+      // As in Go and Rust, an empty match right after another one does not count.
+      if (matcher.end() > previousEnd && isLast(++count)) return true
     }
-    return this.#isShort ? this.#evaluation.measure(run) : this.#evaluation.measureWithTimeout(run)
+    return false
   }
 
   moveTo(occurrence: number): boolean {
@@ -115,7 +95,7 @@ function searchGetter(call: Call, firstNumber: number, numberCount: number) {
     const numbers = pattern && allValues(getters)
     if (numbers === null) return null
     const [position = 1, ...options] = numbers.map(Number)
-    return { search: new Search(pattern!, bytes!, position, call.evaluation), position, options }
+    return { search: new Search(pattern!, bytes!, position), position, options }
   }
 }
 
@@ -132,7 +112,6 @@ function replace(
   let copiedTo = 0
   search.visitMatches((count) => {
     if (count < occurrence) return false
-    evaluation.spend(50 + 2 * replacement.length)
     result.raw(text, copiedTo, matcher.start())
     result.raw(replacement)
     copiedTo = matcher.end()

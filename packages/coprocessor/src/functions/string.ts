@@ -15,30 +15,21 @@ const signed = (value: Int) => Number(reinterpret(value, false))
 
 /** How a function counts: the bytes of a binary string, or the characters of text. */
 interface Units {
-  count(bytes: Uint8Array, evaluation: Evaluation): number
+  count(bytes: Uint8Array): number
   /** The offset after `count` units from the offset `start`. */
   skip(bytes: Uint8Array, start: number, count: number): number
 }
 
 const byteUnits: Units = { count: ({ length }) => length, skip: (_, start, count) => start + count }
 const characterUnits: Units = {
-  count(bytes, evaluation) {
-    evaluation.spend(10 + bytes.length)
-    return characterCount(checkUtf8(bytes))
-  },
+  count: (bytes) => characterCount(checkUtf8(bytes)),
   skip: skipCharacters,
 }
 
 /** @param position from 1, or from -1 at the end */
-function substring(
-  units: Units,
-  bytes: Uint8Array,
-  position: number,
-  length: number,
-  { evaluation }: Call,
-): Uint8Array {
+function substring(units: Units, bytes: Uint8Array, position: number, length: number): Uint8Array {
   if (position === 0 || length <= 0) return emptyBytes
-  const count = units.count(bytes, evaluation)
+  const count = units.count(bytes)
   const skipped = position < 0 ? count + position : position - 1
   if (skipped < 0 || skipped >= count) return emptyBytes
   const start = units.skip(bytes, 0, skipped)
@@ -46,18 +37,16 @@ function substring(
 }
 
 const substringFrom = (units: Units) =>
-  strict(['string', 'int'], 'string', (bytes, position, call) =>
-    substring(units, bytes, signed(position), bytes.length, call),
-  )
+  strict(['string', 'int'], 'string', (bytes, position) => substring(units, bytes, signed(position), bytes.length))
 const substringOfLength = (units: Units) =>
-  strict(['string', 'int', 'int'], 'string', (bytes, position, length, call) =>
-    substring(units, bytes, signed(position), signed(length), call),
+  strict(['string', 'int', 'int'], 'string', (bytes, position, length) =>
+    substring(units, bytes, signed(position), signed(length)),
   )
 const right = (units: Units) =>
-  strict(['string', 'int'], 'string', (bytes, count, { evaluation }) =>
+  strict(['string', 'int'], 'string', (bytes, count) =>
     signed(count) <= 0
       ? emptyBytes
-      : bytes.subarray(units.skip(bytes, 0, Math.max(0, units.count(bytes, evaluation) - Number(count)))),
+      : bytes.subarray(units.skip(bytes, 0, Math.max(0, units.count(bytes) - Number(count)))),
   )
 
 function join(name: string, parts: readonly Uint8Array[], evaluation: Evaluation): Uint8Array | null {
@@ -89,10 +78,9 @@ function searcher(bytes: Uint8Array, pattern: Uint8Array): (start: number) => nu
 
 function replace(bytes: Uint8Array, from: Uint8Array, to: Uint8Array, { evaluation }: Call): Uint8Array | null {
   if (from.length === 0 || from.length > bytes.length) return bytes
-  evaluation.spend(10 + bytes.length + 2 * from.length)
   const find = searcher(bytes, from)
   let count = 0
-  for (let at = find(0); at >= 0; at = find(at + from.length), count++) evaluation.spend(10)
+  for (let at = find(0); at >= 0; at = find(at + from.length)) count++
   if (count === 0) return bytes
   const size = bytes.length + count * (to.length - from.length)
   if (!evaluation.mayAllocate('replace', size)) return null
@@ -107,8 +95,7 @@ function replace(bytes: Uint8Array, from: Uint8Array, to: Uint8Array, { evaluati
   return writer.view()
 }
 
-function reverseCharacters(bytes: Uint8Array, { evaluation }: Call): Uint8Array {
-  evaluation.spend(10 + 2 * bytes.length)
+function reverseCharacters(bytes: Uint8Array): Uint8Array {
   const result = new Uint8Array(checkUtf8(bytes).length)
   for (let start = 0, end = 0; start < bytes.length; start = end) {
     end = skipCharacters(bytes, start, 1)
@@ -118,11 +105,10 @@ function reverseCharacters(bytes: Uint8Array, { evaluation }: Call): Uint8Array 
 }
 
 function trim(side: 'left' | 'right') {
-  return strict(['string'], 'string', (bytes, { evaluation }) => {
+  return strict(['string'], 'string', (bytes) => {
     let [start, end] = [0, bytes.length]
     if (side === 'left') while (bytes[start] === space) start++
     else while (end > 0 && bytes[end - 1] === space) end--
-    evaluation.spend(start + bytes.length - end)
     return bytes.subarray(start, end)
   })
 }
@@ -131,7 +117,7 @@ export const stringFunctions = {
   Length: strict(['string'], 'int', ({ length }) => length),
   BitLength: strict(['string'], 'int', ({ length }) => 8 * length),
   CharLength: strict(['string'], 'int', ({ length }) => length),
-  CharLengthUTF8: strict(['string'], 'int', (bytes, { evaluation }) => characterUnits.count(bytes, evaluation)),
+  CharLengthUTF8: strict(['string'], 'int', (bytes) => characterUnits.count(bytes)),
   ASCII: strict(['string'], 'int', (bytes) => bytes[0] ?? 0),
   Substring2Args: substringFrom(byteUnits),
   Substring2ArgsUTF8: substringFrom(characterUnits),
@@ -142,20 +128,14 @@ export const stringFunctions = {
   LTrim: trim('left'),
   RTrim: trim('right'),
   Replace: strict(['string', 'string', 'string'], 'string', replace),
-  Reverse: strict(['string'], 'string', (bytes, { evaluation }) => {
-    evaluation.spendBytes(bytes.length)
-    return new Uint8Array(bytes).reverse()
-  }),
+  Reverse: strict(['string'], 'string', (bytes) => new Uint8Array(bytes).reverse()),
   ReverseUTF8: strict(['string'], 'string', reverseCharacters),
   HexIntArg: strict(['int'], 'string', (value) =>
     bytesOf(BigInt.asUintN(64, BigInt(value)).toString(16).toUpperCase()),
   ),
-  HexStrArg: strict(['string'], 'string', (bytes, { evaluation }) => {
-    evaluation.spend(2 * bytes.length)
-    return evaluation.mayAllocate('hex', 2 * bytes.length)
-      ? bytesOf(asBuffer(bytes).toString('hex').toUpperCase())
-      : null
-  }),
+  HexStrArg: strict(['string'], 'string', (bytes, { evaluation }) =>
+    evaluation.mayAllocate('hex', 2 * bytes.length) ? bytesOf(asBuffer(bytes).toString('hex').toUpperCase()) : null,
+  ),
   Space: strict(['int'], 'string', (count, { evaluation }) => {
     const size = Math.max(0, signed(count))
     return evaluation.mayAllocate('space', size) && size <= maxSpaces ? Buffer.alloc(size, space) : null

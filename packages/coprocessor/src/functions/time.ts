@@ -110,7 +110,6 @@ const clockPart = (name: 'hour' | 'minute' | 'second' | 'micros') =>
 
 function formatDate(time: Time, format: Uint8Array, call: Call): Uint8Array | null {
   if (!isComplete(time, call)) return null
-  call.evaluation.spend(50 * format.length)
   // Latin-1 passes all other bytes through.
   const text = asBuffer(format).toString('latin1')
   return Buffer.from(

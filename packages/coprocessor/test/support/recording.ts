@@ -4,9 +4,10 @@ import type { RangeScan } from '@stratakv/core'
 import { compareBytes, type MaybePromise, packPairs, runSteps, seededRandom, systemClock } from '@stratakv/core'
 import { Request } from '@stratakv/proto/coprocessor'
 import { createReferenceChecksum } from '@stratakv/wasm'
-import { ScanLoop, type TaskResult } from '../../src/executor/scan-loop.ts'
+import { ScanLoop, type TaskPlan, type TaskResult } from '../../src/executor/scan-loop.ts'
 import { parseTask } from '../../src/executor/task.ts'
 import type { EvaluationDeps } from '../../src/expression/evaluation.ts'
+import { limitSteps } from '../../src/step-budget.ts'
 
 export interface Pair {
   readonly key: Uint8Array
@@ -44,21 +45,34 @@ export function readRecordings(
   })
 }
 
-/** Runs a request on pairs in memory, without a store. */
-export function runOnPairs(
+function stepsOf(
   request: Request,
   pairs: readonly Pair[],
   overrides?: Partial<RangeScan>,
   deps?: Partial<EvaluationDeps>,
-): MaybePromise<TaskResult> {
+) {
   const task = parseTask(request, { clock: systemClock(), random: seededRandom(1), dialect: '6.1', checksum, ...deps })
+  return task.run(new ScanLoop({ ...scanOf(task, pairs), ...overrides }, systemClock()))
+}
+
+/** Runs a request on pairs in memory, without a store and without limits. */
+export function runOnPairs(...args: Parameters<typeof stepsOf>): MaybePromise<TaskResult> {
+  return runSteps(stepsOf(...args))
+}
+
+/** Like `runOnPairs`, within the budget of the event loop. @throws StepTooLargeError */
+export function runInline(...args: Parameters<typeof stepsOf>): MaybePromise<TaskResult> {
+  return runSteps(limitSteps(stepsOf(...args)))
+}
+
+export function scanOf(task: TaskPlan, pairs: readonly Pair[]): RangeScan {
   const sorted = pairs.toSorted((left, right) => compareBytes(left.key, right.key))
   const selected = task.ranges.flatMap(({ start, end }) =>
     sorted.filter(({ key }) => compareBytes(key, start) >= 0 && compareBytes(key, end) < 0),
   )
   if (task.reverse) selected.reverse()
   let batch = packPairs([])
-  const scan: RangeScan = {
+  return {
     next: (limit) => selected.splice(0, limit),
     nextBatch(limit) {
       // A store overwrites the previous batch too.
@@ -70,7 +84,6 @@ export function runOnPairs(
     mayHaveNewerData: false,
     pause() {},
     charge() {},
-    ...overrides,
+    suspend() {},
   }
-  return runSteps(task.run(new ScanLoop(scan, systemClock())))
 }
