@@ -27,7 +27,7 @@ const notSpaceInText = /\ufeff/g
 const notSpaceInBinary = /[^\S\t-\r ]/g
 
 /** The text of a string that is to be parsed, without the white space around it. */
-export function trimmedText(bytes: Uint8Array, field: FieldType, evaluation: Evaluation): string {
+export function trimmedText(bytes: Uint8Array, field: FieldType): string {
   const notSpace = isBinary(field) && field.tp !== mysqlType.json ? notSpaceInBinary : notSpaceInText
   return textOf(bytes).replace(notSpace, '\ufffd').trim()
 }
@@ -84,7 +84,7 @@ function convertToNumber<To>(
 
 /** Like MySQL, uses the longest prefix that is a number. */
 function parseReal(bytes: Uint8Array, field: FieldType, evaluation: Evaluation): number {
-  const text = trimmedText(bytes, field, evaluation)
+  const text = trimmedText(bytes, field)
   const prefix = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?/i.exec(text)?.[0] ?? ''
   const value = Number(prefix)
   if (prefix.length < text.length || !Number.isFinite(value)) evaluation.incorrectValue('DOUBLE', text)
@@ -101,7 +101,7 @@ export function realGetter(source: Operand, evaluation: Evaluation): Getter<numb
     string: (bytes) => parseReal(bytes, source.field, evaluation),
     jsonString(bytes) {
       // Unlike an empty SQL string, this is not a valid 0.
-      if (trimmedText(bytes, source.field, evaluation) === '') evaluation.incorrectValue('DOUBLE', '')
+      if (trimmedText(bytes, source.field) === '') evaluation.incorrectValue('DOUBLE', '')
       return parseReal(bytes, source.field, evaluation)
     },
   })
@@ -119,7 +119,7 @@ export function decimalGetter(source: Operand, evaluation: Evaluation): Getter<D
       return problem === 'truncated' && value.unscaled === 0n ? zeroDecimal : value
     },
     string(bytes) {
-      const text = trimmedText(bytes, source.field, evaluation)
+      const text = trimmedText(bytes, source.field)
       const { value, problem } = parseDecimal(text)
       if (problem === 'overflow') evaluation.truncated(mysqlError.dataOutOfRange, "DECIMAL value is out of range in ''")
       else if (problem !== undefined) evaluation.incorrectValue('DECIMAL', text)
@@ -164,7 +164,7 @@ export function intGetter(source: Operand, asUnsigned: boolean, evaluation: Eval
       return clamp(rounded, asUnsigned && (rounded >= 0n || evaluation.clipsToZero))
     },
     string(bytes) {
-      const text = trimmedText(bytes, source.field, evaluation)
+      const text = trimmedText(bytes, source.field)
       const prefix = /^[+-]?\d+/.exec(text)?.[0] ?? ''
       if (prefix === '' || prefix.length < text.length) evaluation.incorrectValue('INTEGER', text)
       const value = parseDecimal(prefix).value.unscaled
@@ -173,7 +173,7 @@ export function intGetter(source: Operand, asUnsigned: boolean, evaluation: Eval
       return clamp(value, value >= 0n)
     },
     jsonString(bytes) {
-      const text = trimmedText(bytes, source.field, evaluation)
+      const text = trimmedText(bytes, source.field)
       const { value, problem } = parseDecimal(text)
       if (problem !== undefined) evaluation.incorrectValue('DOUBLE', text)
       return decimal(value)

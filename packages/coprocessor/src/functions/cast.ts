@@ -23,7 +23,7 @@ import { type Call, define, type FunctionFamily, forEachType, strict } from './s
 // type of the argument chooses the conversion, and not the first half of the signature.
 
 /** In a UNION, a negative number becomes 0 in an unsigned column. */
-function sourceOf({ args, field, metadata, evaluation }: Call): Operand {
+function sourceOf({ args, field, metadata }: Call): Operand {
   const source = args[0]!
   if (!isUnsigned(field) || !InUnionMetadata.decode(metadata).inUnion) return source
   const clip = <Type extends ScalarType>(
@@ -37,7 +37,7 @@ function sourceOf({ args, field, metadata, evaluation }: Call): Operand {
   if (source.type === 'int' || source.type === 'real') return clip(source.type, (value) => value < 0, 0)
   if (source.type === 'decimal') return clip('decimal', ({ unscaled }) => unscaled < 0n, zeroDecimal)
   if (source.type !== 'string') return source
-  return clip('string', (bytes) => trimmedText(bytes, source.field, evaluation).startsWith('-'), Uint8Array.of(0x30))
+  return clip('string', (bytes) => trimmedText(bytes, source.field).startsWith('-'), Uint8Array.of(0x30))
 }
 
 /** A signed integer keeps its bits as an unsigned number of any type. */

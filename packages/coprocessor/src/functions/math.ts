@@ -40,10 +40,10 @@ function wholeInt(mode: 'ceiling' | 'floor') {
 }
 
 /** A negative base means that the number is signed on that side. */
-function convertBase(bytes: Uint8Array, fromBase: Int, toBase: Int, { args, evaluation }: Call): Uint8Array | null {
+function convertBase(bytes: Uint8Array, fromBase: Int, toBase: Int, { args }: Call): Uint8Array | null {
   const [from, to] = [Math.abs(Number(fromBase)), Math.abs(Number(toBase))]
   if (Math.min(from, to) < 2 || Math.max(from, to) > 36) return null
-  const text = trimmedText(bytes, args[0]!.field, evaluation)
+  const text = trimmedText(bytes, args[0]!.field)
   const [, sign, digits] = /^([+-]?)0*([\da-z]{0,65})/i.exec(text)!
   let value = 0n
   for (const character of digits!) {
