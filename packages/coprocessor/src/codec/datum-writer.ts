@@ -6,11 +6,8 @@ import type { Json } from './json.ts'
 
 /** Copying in a loop is faster than creating a view up to about this size. */
 const maxLoopBytes = 48
-
-function copy(source: Uint8Array, target: Uint8Array, offset: number): void {
-  countCopied(source.length)
-  target.set(source, offset)
-}
+/** The size of a plan limits how many shorter copies a step makes. */
+const maxUncountedBytes = 256
 
 /** Appends datums to a growing buffer. */
 export class DatumWriter {
@@ -109,10 +106,11 @@ export class DatumWriter {
 
   /** Appends bytes that are already encoded. */
   raw(bytes: Uint8Array, start = 0, end = bytes.length): void {
+    if (end - start > maxUncountedBytes) countCopied(end - start)
     const buffer = this.#reserve(end - start)
     let to = this.length
     this.length += end - start
-    if (end - start > maxLoopBytes) copy(bytes.subarray(start, end), buffer, to)
+    if (end - start > maxLoopBytes) buffer.set(bytes.subarray(start, end), to)
     else for (let at = start; at < end; at++) buffer[to++] = bytes[at]!
   }
 

@@ -45,7 +45,10 @@ export class Output {
 
   endRow(): void {
     this.rowCount++
-    if (this.writer.length < chunkBytes) return
+    if (this.writer.length >= chunkBytes) this.#endChunk()
+  }
+
+  #endChunk(): void {
     const datums = this.writer.take()
     const rowsData = this.encode?.(datums) ?? datums
     this.charge(rowsData.length)
