@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { randomBelow, seededRandom, systemClock } from '@stratakv/core'
+import { KiB, randomBelow, seededRandom, systemClock } from '@stratakv/core'
 import { startMeasuredStore } from './measured-store.ts'
 import { requestOf, type Statement, StatementGenerator, tables } from './statements.ts'
 
@@ -49,12 +49,15 @@ async function search(store: Store, seed: number, seconds: number): Promise<Tria
 
   let count = 0
   while (clock.now() - startedAt < 1000 * seconds) {
-    const isNew = ++count < 100 || randomBelow(random, 2) === 0
+    const isNew = count < 100 || randomBelow(random, 2) === 0
     const parents = ranking().slice(0, generator.pick([5, 30, Infinity]))
     const statement = isNew ? generator.create() : generator.mutate(generator.pick(parents).statement)
+    const request = requestOf(statement)
+    // Merely receiving a huge plan scores well, so such plans would crowd out the others.
+    if (request.data.length > KiB(600) && randomBelow(random, 20) > 0) continue
     const { blockedMs, outcome } = await store.measure(
-      requestOf(statement),
-      count % longDeadlineInterval === 0 ? deadlineMs.long : deadlineMs.short,
+      request,
+      ++count % longDeadlineInterval === 0 ? deadlineMs.long : deadlineMs.short,
     )
 
     const kind = outcome.replace(/\d+/g, 'N').slice(0, 100)
