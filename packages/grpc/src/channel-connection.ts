@@ -176,7 +176,13 @@ export class ChannelConnection {
       // already bounded by the receive windows and by the callers that write to the streams.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
     })
-    deferSessionDestroy(session)
+    // A destroyed session emits `close` and ends its socket only after its last write has completed. With TLS, a write to
+    // a connection that the server has dropped may never do so (Node 20).
+    deferSessionDestroy(session, (error) => {
+      const wasInUse = this.#session === session
+      detachSession()
+      if (wasInUse && error) socket.destroy()
+    })
     watchShutdown(session)
     let failure: unknown
     session.on('error', (error) => {
