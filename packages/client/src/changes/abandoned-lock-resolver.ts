@@ -1,5 +1,5 @@
 import type { Clock, KeyRange, Timer, Timestamp } from '@stratakv/core'
-import { BackoffExhaustedError } from '../errors.ts'
+import { BackoffExhaustedError, RequestRejectedError } from '../errors.ts'
 import type { Span } from './span.ts'
 
 /**
@@ -67,8 +67,9 @@ export class AbandonedLockResolver {
         await resolveLocks(resolvedTs! + 1n, span.source.userRange(span.keys), signal)
       }
     } catch (error) {
-      // The region is unavailable, so it delivers no changes anyway. Retry in the next round.
-      if (!(error instanceof BackoffExhaustedError)) {
+      // The region is unavailable, so it delivers no changes anyway. Or the caller may only read, and the store
+      // resolves the locks itself. Retry in the next round.
+      if (!(error instanceof BackoffExhaustedError || error instanceof RequestRejectedError)) {
         onFailed(error)
         return
       }

@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { AbandonedLockResolver, maxStalledMs, type ResolveLocks } from '../../src/changes/abandoned-lock-resolver.ts'
 import { changeSources } from '../../src/changes/change-source.ts'
 import type { Span } from '../../src/changes/span.ts'
-import { BackoffExhaustedError, ServerError } from '../../src/index.ts'
+import { BackoffExhaustedError, RequestRejectedError, ServerError } from '../../src/index.ts'
 
 const everything = { start: emptyBytes, end: emptyBytes }
 const source = changeSources(everything, 'txn', 0)[0]!
@@ -63,8 +63,11 @@ describe('locks that stall a change feed', () => {
     end()
   })
 
-  it('are resolved again later if the region was unavailable', async () => {
-    failure = new BackoffExhaustedError(1, new Map(), [], new Error('no leader'))
+  it.each([
+    ['the region was unavailable', new BackoffExhaustedError(1, new Map(), [], new Error('no leader'))],
+    ['the caller may only read', new RequestRejectedError('access-control', 'permission denied')],
+  ])('are resolved again later if %s', async (_, error) => {
+    failure = error
     const end = watch()
     await clock.advance(4 * maxStalledMs)
     expect(searches).toHaveLength(3)
