@@ -28,6 +28,7 @@ def tikv_python(pd):
         db.put(b"session", b"v", ttl=3600)
         expect("ttl", [0 < db.ttl(b"session") <= 3600, db.ttl(b"k000")], [True, None])
 
+    with tikv.RawClient(pd) as db:
         db.delete(b"k000")
         db.delete_range(b"k002", b"k299")
         expect("delete", list(db.scan_keys(prefix=b"k")), [b"k001", b"k299"])

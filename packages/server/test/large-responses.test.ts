@@ -5,7 +5,7 @@ import { StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
 
 /** Together these exceed the largest result of a node with 512 MiB. */
-const keys = Array.from({ length: 99 }, (_, index) => `key ${String(index).padStart(2, '0')}`)
+const keys = Array.from({ length: 110 }, (_, index) => `key ${String(index).padStart(2, '0')}`)
 const value = new Uint8Array(MiB(1))
 
 async function count(pairs: AsyncIterable<unknown>): Promise<number> {

@@ -53,7 +53,7 @@ it('a request over a limit that TiKV lacks is logged and counted, and an ordinar
   const put = (fields: object) =>
     store.call(tikvMethods.rawPut, kvrpcpb.RawPutRequest.create({ context, key, ...fields }))
 
-  const request = kvrpcpb.RawBatchGetRequest.create({ context, keys: Array(100).fill(key) })
+  const request = kvrpcpb.RawBatchGetRequest.create({ context, keys: Array(110).fill(key) })
   // client-go would take an error in a pair for data.
   expect(await store.call(tikvMethods.rawBatchGet, request)).toMatchObject({
     pairs: [],

@@ -15,7 +15,7 @@ export interface MemoryBudgets {
    * Connections that do not read their responses get backpressure and are eventually closed.
    */
   readonly maxResponseBytes: number
-  /** The largest result of a scan. One at a time may exceed the response budget, and use the headroom. */
+  /** The largest result of a scan. One at a time may exceed the response budget, and use the headroom and the room for queued memtables. */
   readonly maxResultBytes: number
   /**
    * Budget for the memory engine's keys and values. When it is nearly exhausted, new data is rejected as on a full
@@ -92,7 +92,7 @@ export function memoryBudgets(config: Config, machineBytes = machineMemoryBytes(
       Math.max(Math.floor(remainingBytes / 4), minResponseBudgetBytes),
       maxResponseBudgetBytes,
     ),
-    maxResultBytes: Math.floor(remainingBytes / 3),
+    maxResultBytes: Math.floor(Math.min(limitBytes / 5, remainingBytes * 0.6)),
     maxMemoryEngineBytes: isMemoryEngine ? Math.floor(remainingBytes / 2) : 0,
     maxRecordCacheBytes: isMemoryEngine
       ? 0
