@@ -1,5 +1,6 @@
 """Checks of the two Python clients: python checks.py SUITE PD_ADDRESS. The keys k100 and k200 start regions."""
 
+import os
 import sys
 
 PAIRS = {b"k%03d" % index: b"v" * (index + 1) for index in range(300)}
@@ -77,3 +78,7 @@ def tikv_client_txn(pd):
 
 SUITES = {"tikv-python": tikv_python, "tikv-client-raw": tikv_client_raw, "tikv-client-txn": tikv_client_txn}
 SUITES[sys.argv[1]](sys.argv[2])
+
+# A process that has used tikv-client sometimes fails while the interpreter shuts down.
+sys.stdout.flush()
+os._exit(0)

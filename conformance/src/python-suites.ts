@@ -55,7 +55,8 @@ function pythonSuite(name: string, mode: 'raw' | 'txn', exampleText?: string): S
             ([, code]) => code!,
           )
           const code = examples.find((each) => each.includes(exampleText))!.replace('127.0.0.1:2379', pdAddress)
-          const output = await run(python.command, '-c', code)
+          // It exits in the same way as checks.py.
+          const output = await run(python.command, '-uc', `${code}\nimport os; os._exit(0)`)
           reporter[output.includes("b'Ulm'") ? 'pass' : 'fail'](`${name}/guide`, output)
         },
         mode === 'raw' ? { config: serverConfig({ version: 'v1ttl' }) } : {},
