@@ -47,7 +47,7 @@ describe('a problem with a value', () => {
   it.each([
     ['a division by zero', call('ModIntSignedSigned', bigint, int(1), int(0)), 'NULL 1365', 'error 1365'],
     ['text after a number', call('CastStringAsInt', bigint, text('12x')), '12 1292', 'error 1292'],
-    ['a zero byte after a number', call('CastStringAsReal', double, text('12\0')), '12 1292', 'error 1292'],
+    ['the zero date', asTime('0000-00-00'), 'NULL 1292', 'error 1292'],
     ['the year 10000', asTime('9999-12-31 23:59:59.5'), 'NULL 1292', 'error 1292'],
     ['an empty JSON string', call('CastJsonAsReal', double, asJson('""')), '0 1292', 'error 1292'],
     ['a day that does not exist', asTime('2021-02-29'), 'NULL 1292', 'error 1292'],
@@ -64,7 +64,7 @@ describe('a problem with a value', () => {
     const [strict, noZeroDate, allowInvalidDates] = [1n << 21n, 1n << 24n, 1n << 25n]
     const remainder = call('ModIntSignedSigned', bigint, int(1), int(0))
     expect(await evaluate(remainder, { flags: flags.strictDelete, sqlMode: strict })).toBe('NULL')
-    expect(await evaluate(asTime('0000-00-00'))).toBe('0000-00-00 00:00:00')
+    expect(await evaluate(asTime('0000-00-00'), { sqlMode: 0n })).toBe('0000-00-00 00:00:00')
     expect(await evaluate(asTime('0000-00-00'), { sqlMode: noZeroDate })).toBe('NULL 1292')
     expect(await evaluate(asTime('2021-02-31'), { sqlMode: allowInvalidDates })).toBe('2021-02-31 00:00:00')
   })
@@ -111,42 +111,104 @@ it.each([
   ['bytes that are not ASCII', call('FromBinary', { ...string, charset: 'ascii' }, text('é')), 'error 3854'],
   [
     'JSON numbers',
-    asJson('[1, 1.0, 1e16, 18446744073709551615, {"__proto__": "\\"1"}]'),
-    '[1, 1.0, 1e16, 18446744073709551615, {"__proto__": "\\"1"}]',
+    asJson('[1, 1.0, 19.99, -0.0, 1e16, 1e21, 1e-7, 18446744073709551615, {"__proto__": "\\"1"}]'),
+    '[1, 1, 19.99, -0, 10000000000000000, 1e+21, 1e-7, 18446744073709551615, {"__proto__": "\\"1"}]',
   ],
+  ['JSON_UNQUOTE of a name', call('JsonUnquoteSig', string, text('"José"')), 'José'],
   ['invalid JSON', asJson('[1,]'), 'error 3140'],
-  ['a zero day', call('Date', typeOf(10), asTime('2021-05-00')), 'NULL 1292'],
+  ['a zero day', call('Date', typeOf(10), asTime('2021-05-00')), '2021-05-00'],
 ])('evaluates %s', async (_, expr, expected) => {
   expect(await evaluate(expr)).toBe(expected)
 })
 
-// docs/guides/tidb.md has this table for users.
-describe('unlike TiDB, and as TiKV', () => {
-  const asDuration = (value: string) => call('CastStringAsDuration', { ...time, decimal: 1 }, text(value))
-  const asReal = (value: string) => call('CastStringAsReal', double, text(value))
-  const third = call('DivideDecimal', { ...decimal, decimal: 4 }, asDecimal('1'), asDecimal('3'))
-  const notUtf8 = { ...text(''), val: Uint8Array.of(0x61, 0xff) }
+const asDuration = (value: string) => call('CastStringAsDuration', { ...time, decimal: 1 }, text(value))
+const notUtf8 = { ...text(''), val: Uint8Array.of(0x61, 0xe4, 0xb8) }
+
+describe('text as a date', () => {
+  it.each([
+    ['2024-05-06 10:20:30 UTC', '2024-05-06 10:20:30 1292'],
+    ['2024-05-06 10:20:30 +0200', '2024-05-06 08:20:30'],
+    ['2024-05-06 10:20:30.000 +00:00', '2024-05-06 10:20:30 1292'],
+    ['2024-05-06 10:20:30,923', '2024-05-06 10:20:30 1292'],
+    ['2024-05-06 10:20:30 -0700 MST', '2024-05-06 10:20:30 1292'],
+    ['2024-05-06T10:20:30Z', '2024-05-06 10:20:30'],
+    ['2024/5/6', '2024-05-06 00:00:00'],
+    ['2024.05.06', '2024-05-06 00:00:00'],
+    ['2024_05_06_10.20.30', '2024-05-06 10:20:30'],
+    ['2024-05-06 10-20-30', '2024-05-06 10:20:30'],
+    ['20240506102030+02', '2024-05-06 08:20:30'],
+    ['1-2-5', '2001-02-05 00:00:00'],
+  ])('%s has the value that it has in TiDB, also in a strict write', async (value, expected) => {
+    expect(await evaluate(asTime(value))).toBe(expected)
+    expect(await evaluate(asTime(value), { flags: flags.strictDelete })).toBe(expected)
+  })
+
+  it.each(['2024-05-06 UTC', '2024-05-06 10:20Z', '2024-05', 'May 6, 2024', '06.05.2024', ''])(
+    '"%s" is NULL',
+    async (value) => {
+      expect(await evaluate(asTime(value))).toBe('NULL 1292')
+    },
+  )
+})
+
+describe('as TiDB, and unlike TiKV', () => {
   const bits = { ...text('12'), fieldType: typeOf(16, { flen: 16, flag: 32 }) }
 
   it.each([
-    ['WEEKOFYEAR of a zero day', call('WeekOfYear', bigint, asTime('2021-05-00')), 'NULL 1292'],
-    ['WEEK of a zero day', call('WeekWithoutMode', bigint, asTime('2021-05-00')), 'NULL 1292'],
-    ['MONTHNAME of a zero day', call('MonthName', string, asTime('2021-05-00')), 'NULL 1292'],
-    ['unusual text as a date', asTime('0-2.5abc'), 'NULL 1292'],
-    ['a year of one digit', asTime('1-2-5'), '0001-02-05 00:00:00'],
-    ['a JSON array as a TIME', call('CastJsonAsDuration', time, asJson('[1]')), 'NULL 1292'],
+    ['WEEKOFYEAR of a zero day', call('WeekOfYear', bigint, asTime('2021-05-00')), '0'],
+    ['WEEK of a zero day', call('WeekWithoutMode', bigint, asTime('2021-05-00')), '0'],
+    ['MONTHNAME of a zero day', call('MonthName', string, asTime('2021-05-00')), 'May'],
+    ['a time with a named zone as a TIME', asDuration('2024-05-06 10:20:30 UTC'), '10:20:30.0 1292'],
+    ['the smallest integers as a TIME', asDuration('-9223372036854775807'), '-838:59:59.0 1292'],
+    ['a JSON array as a TIME', call('CastJsonAsDuration', time, asJson('[1]')), '00:00:00 1292'],
+    ['a large JSON integer', call('CastJsonAsInt', bigint, asJson('18446744073709551615')), '9223372036854775807 1690'],
+    ['the escapes of JSON', asJson(String.raw`"\b\\b\u2028"`), String.raw`"\u0008\\b\u2028"`],
+    ['a negative tie', call('CastDurationAsDuration', time, asDuration('-00:00:00.5')), '00:00:00'],
+    ['0 as a DATETIME(1)', call('CastIntAsTime', { ...datetime, decimal: 1 }, int(0)), '0000-00-00 00:00:00'],
+    ['a zero byte after a number', call('CastStringAsReal', double, text('12\0')), '12'],
+    ['CONV of a BIT value', call('Conv', string, asText(bits), int(10), int(16)), '3132'],
+    ['CHAR_LENGTH of invalid bytes', call('CharLengthUTF8', bigint, notUtf8), '3'],
+    ['REVERSE of invalid bytes', call('ReverseUTF8', string, notUtf8), '\ufffd\ufffda'],
+    ['RIGHT of invalid bytes', call('RightUTF8', string, notUtf8, int(1)), '\ufffd'],
+    ['SUBSTRING of invalid bytes', call('Substring2ArgsUTF8', string, notUtf8, int(2)), '\ufffd\ufffd'],
+    ['invalid bytes in JSON', call('CastStringAsJson', json, notUtf8), String.raw`"a\ufffd\ufffd"`],
+  ])('evaluates %s', async (_, expr, expected) => {
+    expect(await evaluate(expr)).toBe(expected)
+  })
+
+  it('fails a strict write for an empty string as a condition', async () => {
+    const request = select({ flags: flags.strictDelete, executors: [where(column(1, string))] })
+    const { data } = await runOnPairs(request, [row(100, 1, 1, '')])
+    expect(SelectResponse.decode(data).error?.code).toBe(1292)
+  })
+
+  it('clamps an unsigned DECIMAL to the unsigned range in BIT_OR', async () => {
+    const aggFunc = [aggregate(exprType.bitOr, asDecimal('1e30', { ...decimal, flag: 32 }))]
+    const { data } = await runOnPairs(select({ flags: flags.query, executors: [hashAgg({ aggFunc })] }), [
+      row(100, 1, 1),
+    ])
+    expect(resultValues(data)).toEqual(['18446744073709551615'])
+  })
+})
+
+// docs/guides/tidb.md has this table for users.
+describe('unlike TiDB', () => {
+  const asReal = (value: string) => call('CastStringAsReal', double, text(value))
+  const third = call('DivideDecimal', { ...decimal, decimal: 4 }, asDecimal('1'), asDecimal('3'))
+
+  it.each([
+    ['one character after a date', asTime('2024-05-06x'), 'NULL 1292'],
+    ['one character after the seconds', asTime('2024-05-06 10:20:30,'), '2024-05-06 10:20:30 1292'],
+    ['a fraction that looks like a date', asTime('-0.240506'), 'NULL 1292'],
+    ['a JSON key that is not UTF-8', call('JsonObjectSig', json, notUtf8, asJson('1')), 'error 1105'],
     ['DEGREES of a huge number', call('Degrees', double, asReal('1e308')), 'error 1690'],
     ['JSON_LENGTH of a missing path', call('JsonLengthSig', bigint, asJson('1'), text('$.a')), 'NULL'],
-    ['a large JSON integer', call('CastJsonAsInt', bigint, asJson('18446744073709551615')), '-1'],
     ['a quotient as JSON', call('CastDecimalAsJson', json, third), '0.333333333'],
-    ['a negative tie', call('CastDurationAsDuration', time, asDuration('-00:00:00.5')), '-00:00:01'],
-    ['0 as a DATETIME(1)', call('CastIntAsTime', { ...datetime, decimal: 1 }, int(0)), '0000-00-00 00:00:00.0'],
     [
       'a TIME from IF',
       call('IfDuration', { ...time, decimal: 3 }, int(1), asDuration('1'), asDuration('2')),
       '00:00:01.0',
     ],
-    ['CONV of a BIT value', call('Conv', string, bits, int(10), int(16)), 'C'],
     ['a time in a skipped hour', asTime('2021-03-14 01:59:59.5'), '2021-03-14 02:00:00'],
   ])('evaluates %s', async (_, expr, expected) => {
     expect(await evaluate(expr, { timeZoneName: 'America/New_York' })).toBe(expected)
@@ -156,27 +218,8 @@ describe('unlike TiDB, and as TiKV', () => {
     expect(await evaluate(call('CastDurationAsTime', datetime, asDuration('00:00:00.5')))).toMatch(/ 00:00:01$/)
   })
 
-  it.each([
-    call('CharLengthUTF8', bigint, notUtf8),
-    call('ReverseUTF8', string, notUtf8),
-    call('RightUTF8', string, notUtf8, int(1)),
-    call('Substring2ArgsUTF8', string, notUtf8, int(1)),
-  ])('fails on text that is not UTF-8 (%#)', async (expr) => {
-    expect(await evaluate(expr)).toBe('error 1105')
-  })
-
-  it('fails a strict write for HOUR of an invalid TIME, but not for an empty string as a condition', async () => {
+  it('fails a strict write for HOUR of an invalid TIME', async () => {
     expect(await evaluate(call('Hour', bigint, asDuration('x')), { flags: flags.strictDelete })).toBe('error 1292')
-    const request = select({ flags: flags.strictDelete, executors: [where(column(1, string))] })
-    expect(resultValues((await runOnPairs(request, [row(100, 1, 1, ''), row(100, 2, 2, '1')])).data)).toEqual(['2'])
-  })
-
-  it('clamps an unsigned DECIMAL to the signed range in BIT_OR', async () => {
-    const aggFunc = [aggregate(exprType.bitOr, asDecimal('1e30', { ...decimal, flag: 32 }))]
-    const { data } = await runOnPairs(select({ flags: flags.query, executors: [hashAgg({ aggFunc })] }), [
-      row(100, 1, 1),
-    ])
-    expect(resultValues(data)).toEqual(['9223372036854775807'])
   })
 })
 
@@ -232,6 +275,7 @@ describe('a newer TiDB', () => {
       '"a"',
       '"base64:type15:YQ=="',
     ],
+    [call('WeekOfYear', bigint, asTime('2021-05-00')), '0', 'NULL 1292'],
     [extract('$[0][*]'), '7', '[7]'],
     [extract('$[last-1 to last]'), 'error 3143', '[8, 9]'],
   ])('has other results for some functions (%#)', async (expr, older, newer) => {

@@ -19,6 +19,11 @@ export function durationOf(micros: number, precision: number): Duration {
   return { micros: micros < 0 ? 0 - rounded : rounded, precision }
 }
 
+/** Unlike text that it parses, TiDB rounds a tie of a TIME value up, also if it is negative. */
+export function roundDuration({ micros }: Duration, precision: number): Duration {
+  return { micros: roundMicros(micros, precision) + 0, precision }
+}
+
 export function timeOfDay({ hour, minute, second, micros }: Time, precision: number): Duration {
   return durationOf(clockMicros(hour, minute, second, micros), precision)
 }

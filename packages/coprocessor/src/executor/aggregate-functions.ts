@@ -3,7 +3,7 @@ import { flag } from '../codec/datum.ts'
 import { DatumWriter } from '../codec/datum-writer.ts'
 import type { Decimal } from '../codec/decimal.ts'
 import { addDecimals, decimalOf, maxScale, zeroDecimal } from '../codec/decimal-math.ts'
-import { mysqlType, valueTypeOf } from '../codec/field-type.ts'
+import { isUnsigned, mysqlType, valueTypeOf } from '../codec/field-type.ts'
 import { blacklistAdvice, required, unsupported } from '../errors.ts'
 import type { Compiler } from '../expression/compiler.ts'
 import type { Evaluation } from '../expression/evaluation.ts'
@@ -155,7 +155,7 @@ const firstRow: AggregateFunction =
 
 function bitwise(initial: bigint, combine: (left: bigint, right: bigint) => bigint): AggregateFunction {
   return ({ args, evaluation }) => {
-    const get = intGetter(args[0]!, false, evaluation)
+    const get = intGetter(args[0]!, isUnsigned(args[0]!.field), evaluation)
     return () => {
       let bits = initial
       return {

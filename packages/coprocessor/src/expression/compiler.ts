@@ -72,12 +72,14 @@ export class Compiler {
     const args = this.#flatten(expr).map((child) => this.compile(child, depth + 1))
     checkArity(definition.arity, args.length)
     const { evaluation } = this
-    return callOperand(
+    const operand = callOperand(
       field,
       definition.result,
       definition.compile({ args, field, metadata: expr.val, evaluation }),
       evaluation,
     )
+    const isCast = expr.sig === signatures.CastIntAsString || expr.sig === signatures.CastStringAsString
+    return isCast ? { ...operand, castFrom: args[0]!.field } : operand
   }
 
   /** Returns the arguments of a call. Those of nested ANDs, or of nested ORs, become one list. */

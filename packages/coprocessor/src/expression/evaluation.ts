@@ -49,7 +49,7 @@ export class Evaluation {
   /** True once a function has used the clock, after which the result must not be cached. */
   isVolatile = false
   /** Which dates a conversion may return. */
-  readonly allows: Readonly<Record<'zeroDate' | 'zeroInDate' | 'invalidDate', boolean>>
+  readonly allows: Readonly<Record<'zeroDate' | 'zeroDateString' | 'zeroInDate' | 'invalidDate', boolean>>
   readonly #flags: number
   readonly #maxWarnings: number
   readonly #maxResultBytes: number
@@ -72,6 +72,7 @@ export class Evaluation {
     this.#onDivisionByZero = isSilent ? 'ignore' : isStrict ? 'fail' : 'warn'
     this.allows = {
       zeroDate: !hasMode('noZeroDate', false),
+      zeroDateString: !hasMode('noZeroDate', true),
       zeroInDate: !hasMode('noZeroInDate', isWrite && (flags & statementFlags.ignoreZeroInDate) === 0),
       invalidDate: hasMode('allowInvalidDates', false),
     }

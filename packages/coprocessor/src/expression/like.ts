@@ -1,3 +1,4 @@
+import { codePointAt, sequenceLength } from '../codec/text.ts'
 import { countScanned } from '../step-budget.ts'
 import type { Collation } from './collation.ts'
 
@@ -23,16 +24,12 @@ function charactersOf(text: Uint8Array, { isBinary }: Collation): Int32Array {
   for (let at = 0; at < text.length; at++) {
     const first = text[at]!
     result[count++] = first < 0x80 ? first : invalidByteBase + first
-    if (first < 0xc2 || first > 0xf4) continue
-    const rest = first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3
-    let codePoint = first & (0x3f >> rest)
-    let size = 0
-    while (size < rest && (text[at + size + 1]! & 0xc0) === 0x80)
-      codePoint = (codePoint << 6) | (text[at + ++size]! & 0x3f)
-    const isSurrogate = codePoint >= 0xd800 && codePoint <= 0xdfff
-    if (size < rest || codePoint < [0, 0x80, 0x800, 0x10000][rest]! || codePoint > 0x10ffff || isSurrogate) continue
+    if (first < 0x80) continue
+    const length = sequenceLength(first)
+    const codePoint = codePointAt(text, at, length)
+    if (codePoint < 0) continue
     result[count - 1] = codePoint
-    at += rest
+    at += length - 1
   }
   return result.subarray(0, count)
 }

@@ -38,6 +38,8 @@ export interface Operand {
   readonly type: ValueType
   readonly isConstant: boolean
   readonly get: Getter
+  /** For a cast of an integer or a string to a string, the type of its argument. */
+  readonly castFrom?: FieldType
   /**
    * Writes the value as TiDB expects it in a result.
    * @param value what `get` has returned for this row, if it was called, so that a function is not evaluated twice

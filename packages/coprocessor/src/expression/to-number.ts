@@ -9,7 +9,7 @@ import {
   roundDecimal,
   zeroDecimal,
 } from '../codec/decimal-math.ts'
-import { type Duration, durationOf, splitDuration } from '../codec/duration.ts'
+import { type Duration, roundDuration, splitDuration } from '../codec/duration.ts'
 import { isBinary, isUnsigned, mysqlType } from '../codec/field-type.ts'
 import { contentOf, type Json } from '../codec/json.ts'
 import { formatJson } from '../codec/json-text.ts'
@@ -19,8 +19,8 @@ import { mysqlError } from '../errors.ts'
 import type { Evaluation } from './evaluation.ts'
 import { type Conversions, convert, type Getter, type Operand } from './operand.ts'
 
-// The conversions of every type to a number, which casts, aggregates and conditions share. They follow TiKV's
-// `codec/convert.rs`, and report the warnings and errors that TiDB does.
+// The conversions of every type to a number, which casts, aggregates and conditions share. They have the results,
+// the warnings and the errors of TiDB's `types/convert.go`.
 
 /** The characters that `trim` removes, but that are not white space in text, or in a binary string. */
 const notSpaceInText = /\ufeff/g
@@ -60,13 +60,16 @@ function convertToNumber<To>(
   source: Operand,
   evaluation: Evaluation,
   typeName: string,
-  conversions: Omit<Conversions<To>, 'json'> & { readonly jsonString?: (bytes: Uint8Array) => To },
+  conversions: Omit<Conversions<To>, 'json'> & {
+    readonly jsonString?: (bytes: Uint8Array) => To
+    readonly jsonInt?: (value: Int) => To
+  },
 ): Getter<To> {
   const json = (value: Json) => {
     const content = contentOf(value)
     if (content.kind === 'string') return (conversions.jsonString ?? conversions.string)(content.value)
     if (content.kind === 'boolean') return conversions.int(Number(content.value))
-    if (typeof content.value === 'bigint') return conversions.int(toInt(content.value))
+    if (typeof content.value === 'bigint') return (conversions.jsonInt ?? conversions.int)(toInt(content.value))
     if (typeof content.value === 'number') return conversions.real(content.value)
     evaluation.incorrectValue(typeName, formatJson(value))
     return conversions.int(0)
@@ -82,13 +85,21 @@ function convertToNumber<To>(
   return convert(source, 'int', { ...conversions, string: isLiteral ? literal : conversions.string, json })
 }
 
-/** Like MySQL, uses the longest prefix that is a number. */
+/** Like MySQL, uses the longest prefix that is a number. A zero byte after it ends the text. */
 function parseReal(bytes: Uint8Array, field: FieldType, evaluation: Evaluation): number {
   const text = trimmedText(bytes, field)
   const prefix = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?/i.exec(text)?.[0] ?? ''
   const value = Number(prefix)
-  if (prefix.length < text.length || !Number.isFinite(value)) evaluation.incorrectValue('DOUBLE', text)
+  const isComplete = prefix.length === text.length || (prefix !== '' && text[prefix.length] === '\0')
+  if (!isComplete || !Number.isFinite(value)) evaluation.incorrectValue('DOUBLE', text)
   return Math.min(Math.max(value, -Number.MAX_VALUE), Number.MAX_VALUE)
+}
+
+/** Only a cast of an SQL string takes empty text for a valid 0. */
+function parseNonEmptyReal(bytes: Uint8Array, field: FieldType, evaluation: Evaluation): number {
+  const value = parseReal(bytes, field, evaluation)
+  if (value === 0 && trimmedText(bytes, field) === '') evaluation.incorrectValue('DOUBLE', '')
+  return value
 }
 
 export function realGetter(source: Operand, evaluation: Evaluation): Getter<number> {
@@ -99,11 +110,7 @@ export function realGetter(source: Operand, evaluation: Evaluation): Getter<numb
     time: (time) => decimalToReal(timeToDecimal(time)),
     duration: (duration) => decimalToReal(durationToDecimal(duration)),
     string: (bytes) => parseReal(bytes, source.field, evaluation),
-    jsonString(bytes) {
-      // Unlike an empty SQL string, this is not a valid 0.
-      if (trimmedText(bytes, source.field) === '') evaluation.incorrectValue('DOUBLE', '')
-      return parseReal(bytes, source.field, evaluation)
-    },
+    jsonString: (bytes) => parseNonEmptyReal(bytes, source.field, evaluation),
   })
 }
 
@@ -152,7 +159,7 @@ export function intGetter(source: Operand, asUnsigned: boolean, evaluation: Eval
   return convertToNumber<Int>(source, evaluation, 'INTEGER', {
     int: (value) => value,
     decimal,
-    duration: ({ micros }) => toInt(durationToDecimal(durationOf(micros, 0)).unscaled),
+    duration: (duration) => toInt(durationToDecimal(roundDuration(duration, 0)).unscaled),
     time(time) {
       const rounded = roundTime(time, 0)
       return rounded === undefined ? evaluation.invalidTime(formatTime(time)) : toInt(timeToDecimal(rounded).unscaled)
@@ -172,6 +179,10 @@ export function intGetter(source: Operand, asUnsigned: boolean, evaluation: Eval
       else if (!fitsInt(value, asUnsigned)) evaluation.warn(wrapped.code, wrapped.message)
       return clamp(value, value >= 0n)
     },
+    jsonInt(value) {
+      if (!fitsInt(BigInt(value), asUnsigned)) evaluation.overflowed(typeName, `${value}`)
+      return clamp(BigInt(value), asUnsigned && (value >= 0 || evaluation.clipsToZero))
+    },
     jsonString(bytes) {
       const text = trimmedText(bytes, source.field)
       const { value, problem } = parseDecimal(text)
@@ -187,7 +198,7 @@ export function truthGetter(source: Operand, evaluation: Evaluation): Getter<boo
     int: (value) => value !== 0,
     real: (value) => value !== 0,
     decimal: ({ unscaled }) => unscaled !== 0n,
-    string: (bytes) => parseReal(bytes, source.field, evaluation) !== 0,
+    string: (bytes) => parseNonEmptyReal(bytes, source.field, evaluation) !== 0,
     time: (time) => !isZeroTime(time),
     duration: ({ micros }) => micros !== 0,
     json: (json) => ![0, 0n].includes(contentOf(json).value as number),

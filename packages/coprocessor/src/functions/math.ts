@@ -1,5 +1,6 @@
 import { type Int, intRange } from '../codec/datum.ts'
 import { decimalOf, negateDecimal, roundDecimal } from '../codec/decimal-math.ts'
+import { mysqlType } from '../codec/field-type.ts'
 import { bytesOf } from '../codec/text.ts'
 import { mysqlError, outOfRange } from '../errors.ts'
 import { getterAs } from '../expression/operand.ts'
@@ -39,11 +40,18 @@ function wholeInt(mode: 'ceiling' | 'floor') {
   })
 }
 
+/** The bytes of a BIT value are a number, not its digits. */
+function digitsOfBits(bytes: Uint8Array, base: number): string {
+  const value = bytes.subarray(0, 8).reduce((high, byte) => (high << 8n) | BigInt(byte), 0n)
+  return (base < 0 ? BigInt.asIntN(64, value) : value).toString(Math.abs(base))
+}
+
 /** A negative base means that the number is signed on that side. */
 function convertBase(bytes: Uint8Array, fromBase: Int, toBase: Int, { args }: Call): Uint8Array | null {
   const [from, to] = [Math.abs(Number(fromBase)), Math.abs(Number(toBase))]
   if (Math.min(from, to) < 2 || Math.max(from, to) > 36) return null
-  const text = trimmedText(bytes, args[0]!.field)
+  const { field, castFrom = field } = args[0]!
+  const text = castFrom.tp === mysqlType.bit ? digitsOfBits(bytes, Number(fromBase)) : trimmedText(bytes, field)
   const [, sign, digits] = /^([+-]?)0*([\da-z]{0,65})/i.exec(text)!
   let value = 0n
   for (const character of digits!) {

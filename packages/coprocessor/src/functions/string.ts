@@ -1,10 +1,18 @@
 import { emptyBytes, MiB } from '@stratakv/core'
 import { type Int, reinterpret } from '../codec/datum.ts'
 import { DatumWriter } from '../codec/datum-writer.ts'
-import { asBuffer, bytesOf, characterCount, checkUtf8, skipCharacters } from '../codec/text.ts'
+import { asBuffer, bytesOf, characterCount, skipCharacters, toValidUtf8 } from '../codec/text.ts'
 import type { Evaluation } from '../expression/evaluation.ts'
-import { getterAs } from '../expression/operand.ts'
-import { allValues, atLeast, type Call, define, type FunctionFamily, strict } from './scalar-function.ts'
+import { getterAs, mapValue, type Operand } from '../expression/operand.ts'
+import {
+  allValues,
+  atLeast,
+  type Call,
+  define,
+  type FunctionFamily,
+  type ScalarFunction,
+  strict,
+} from './scalar-function.ts'
 
 const space = 0x20
 /** The size of a MEDIUMBLOB. */
@@ -22,7 +30,7 @@ interface Units {
 
 const byteUnits: Units = { count: ({ length }) => length, skip: (_, start, count) => start + count }
 const characterUnits: Units = {
-  count: (bytes) => characterCount(checkUtf8(bytes)),
+  count: characterCount,
   skip: skipCharacters,
 }
 
@@ -96,7 +104,7 @@ function replace(bytes: Uint8Array, from: Uint8Array, to: Uint8Array, { evaluati
 }
 
 function reverseCharacters(bytes: Uint8Array): Uint8Array {
-  const result = new Uint8Array(checkUtf8(bytes).length)
+  const result = new Uint8Array(bytes.length)
   for (let start = 0, end = 0; start < bytes.length; start = end) {
     end = skipCharacters(bytes, start, 1)
     for (let at = start; at < end; at++) result[bytes.length - end + at - start] = bytes[at]!
@@ -113,23 +121,32 @@ function trim(side: 'left' | 'right') {
   })
 }
 
+/** Defines a function of characters, whose first argument is made valid UTF-8. */
+function ofText({ arity, result, compile }: ScalarFunction): ScalarFunction {
+  return define(arity, result, (call) => {
+    const [text, ...rest] = call.args as [Operand, ...Operand[]]
+    const valid: Operand = { ...text, type: 'string', get: mapValue(getterAs(text, 'string'), toValidUtf8) }
+    return compile({ ...call, args: [valid, ...rest] })
+  })
+}
+
 export const stringFunctions = {
   Length: strict(['string'], 'int', ({ length }) => length),
   BitLength: strict(['string'], 'int', ({ length }) => 8 * length),
   CharLength: strict(['string'], 'int', ({ length }) => length),
-  CharLengthUTF8: strict(['string'], 'int', (bytes) => characterUnits.count(bytes)),
+  CharLengthUTF8: ofText(strict(['string'], 'int', (bytes) => characterUnits.count(bytes))),
   ASCII: strict(['string'], 'int', (bytes) => bytes[0] ?? 0),
   Substring2Args: substringFrom(byteUnits),
-  Substring2ArgsUTF8: substringFrom(characterUnits),
+  Substring2ArgsUTF8: ofText(substringFrom(characterUnits)),
   Substring3Args: substringOfLength(byteUnits),
-  Substring3ArgsUTF8: substringOfLength(characterUnits),
+  Substring3ArgsUTF8: ofText(substringOfLength(characterUnits)),
   Right: right(byteUnits),
-  RightUTF8: right(characterUnits),
+  RightUTF8: ofText(right(characterUnits)),
   LTrim: trim('left'),
   RTrim: trim('right'),
   Replace: strict(['string', 'string', 'string'], 'string', replace),
   Reverse: strict(['string'], 'string', (bytes) => new Uint8Array(bytes).reverse()),
-  ReverseUTF8: strict(['string'], 'string', reverseCharacters),
+  ReverseUTF8: ofText(strict(['string'], 'string', reverseCharacters)),
   HexIntArg: strict(['int'], 'string', (value) =>
     bytesOf(BigInt.asUintN(64, BigInt(value)).toString(16).toUpperCase()),
   ),

@@ -99,6 +99,19 @@ function ofDate<Result extends ScalarType>(result: Result, apply: (time: Time) =
   return strict(['time'], result, (time, call) => (isComplete(time, call) ? apply(time) : null))
 }
 
+/** A function that is NULL for the zero date, but accepts a zero month or day. */
+function ofPartialDate<Result extends ScalarType>(result: Result, apply: (time: Time) => Values[Result] | null) {
+  return strict(['time'], result, (time, { evaluation }) =>
+    isZeroTime(time) || time.month > 12 ? evaluation.invalidTime(formatTime(time)) : apply(time),
+  )
+}
+
+/** TiDB 6.1 puts a date with a zero month or day into week 0. */
+function week(time: Time, mode: number, call: Call): number | null {
+  if (call.evaluation.deps.dialect === '6.1' && hasZeroInDate(time) && !isZeroTime(time)) return 0
+  return isComplete(time, call) ? weekOf(time, mode).week : null
+}
+
 function datePart(name: 'year' | 'day') {
   return strict(['time'], 'int', (time, { evaluation }) =>
     evaluation.allows.zeroDate || !isZeroTime(time) ? time[name] : evaluation.invalidTime(formatTime(time)),
@@ -109,6 +122,8 @@ const clockPart = (name: 'hour' | 'minute' | 'second' | 'micros') =>
   strict(['duration'], 'int', (duration) => splitDuration(duration)[name])
 
 function formatDate(time: Time, format: Uint8Array, call: Call): Uint8Array | null {
+  // TiDB does not report this zero date, which it takes for the number 0.
+  if (isZeroTime(time) && time.precision === 0) return null
   if (!isComplete(time, call)) return null
   // Latin-1 passes all other bytes through.
   const text = asBuffer(format).toString('latin1')
@@ -142,15 +157,13 @@ export const timeFunctions = {
   Year: datePart('year'),
   Month: strict(['time'], 'int', ({ month }) => month),
   DayOfMonth: datePart('day'),
-  Date: ofDate('time', dateOf),
+  Date: ofPartialDate('time', dateOf),
   DayOfWeek: ofDate('int', (time) => 1 + weekdayAt(daysOf(time))),
   DayOfYear: ofDate('int', dayOfYear),
-  MonthName: ofDate('string', ({ month }) => bytesOf(monthNames[month - 1]!)),
-  WeekOfYear: ofDate('int', (time) => weekOf(time, 3).week),
-  WeekWithoutMode: ofDate('int', (time) => weekOf(time, 0).week),
-  WeekWithMode: strict(['time', 'int'], 'int', (time, mode, call) =>
-    isComplete(time, call) ? weekOf(time, Number(BigInt(mode) & 7n)).week : null,
-  ),
+  MonthName: ofPartialDate('string', ({ month }) => (month === 0 ? null : bytesOf(monthNames[month - 1]!))),
+  WeekOfYear: strict(['time'], 'int', (time, call) => week(time, 3, call)),
+  WeekWithoutMode: strict(['time'], 'int', (time, call) => week(time, 0, call)),
+  WeekWithMode: strict(['time', 'int'], 'int', (time, mode, call) => week(time, Number(BigInt(mode) & 7n), call)),
   DateDiff: strict(['time', 'time'], 'int', (left, right, call) =>
     isComplete(left, call) && isComplete(right, call) ? daysOf(left) - daysOf(right) : null,
   ),
