@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { Kind } from '../src/tidb/random-expression.ts'
 import { randomQuery } from '../src/tidb/random-query.ts'
 import { randomTable } from '../src/tidb/random-table.ts'
-import { type CallInRow, explainCall, explainHiddenDifference, reasons } from '../src/tidb/tikv-differences.ts'
+import { type CallInRow, equivalentsOf, explainCall, reasons } from '../src/tidb/tikv-differences.ts'
 
 /** A call whose arguments are columns of one kind. */
 function call(template: string, kind: Kind, argKind: Kind, ...values: string[]): CallInRow {
@@ -13,33 +13,47 @@ function call(template: string, kind: Kind, argKind: Kind, ...values: string[]):
 }
 
 describe('a known difference from TiDB', () => {
-  const asTime = (text: string) => call('CAST({any} AS TIME({precision}))', 'duration', 'string', text)
+  const long = `1.${'0'.repeat(19)}1`
 
   it.each([
-    [call('LN({real})', 'real', 'real', '3'), '1.0986122886681096', '1.0986122886681098', reasons.library],
-    [call('LN({real})', 'real', 'real', '3'), '1.0986', '1.0986122886681098', undefined],
-    [asTime('1x'), null, '00:00:01', reasons.unusualTime],
-    [asTime('1x'), '00:00:02', '00:00:01', undefined],
-    [asTime('12:30:00'), null, '12:30:00', undefined],
-    [call('LENGTH({any})', 'int', 'json', '2'), '3', '1', reasons.jsonText],
-    [call('{same} < {same}', 'int', 'json', '1', '2'), '0', '1', undefined],
-    [call('CAST({any} AS SIGNED)', 'int', 'json', '2'), '0', '2', undefined],
-  ])('does not cover a wrong result nearby (%#)', (row, ours, theirs, reason) => {
-    expect(explainCall({ ...row, isWrite: false, ours, theirs })).toBe(reason)
+    [reasons.library, call('LN({real})', 'real', 'real', '3'), '1.0986122886681096', '1.0986122886681098'],
+    [reasons.library, call('DEGREES({real})', 'real', 'real', '1e308'), 'error 1690', '0'],
+    [reasons.tidbBug, call('{int} * {int}', 'int', 'int', '1', '-2'), 'error 1690', '18446744073709551614'],
+    [reasons.invalidText, call('JSON_OBJECT({string}, {any})', 'json', 'string', '0xff', 'a'), 'error 1105', '{}'],
+    [
+      reasons.longDecimal,
+      call('{decimal} * {decimal}', 'decimal', 'decimal', long, long),
+      `1.${'0'.repeat(19)}2${'0'.repeat(16)}`,
+      `1.${'0'.repeat(19)}2${'0'.repeat(11)}`,
+    ],
+  ])('covers only the result that it predicts: %s', (reason, row, predicted, theirs) => {
+    const explain = (ours: string | null) => explainCall({ ...row, isWrite: false, ours, theirs })
+    expect(explain(predicted)).toBe(reason)
+    for (const wrong of [null, '-7', '1.09861228866811', 'error 1292']) expect(explain(wrong)).toBeUndefined()
   })
 
   it.each([
-    [reasons.emptyCondition, (value: string) => call('{any} IS TRUE', 'int', 'string', value), '', '1'],
-    [reasons.unsignedBits, (value: string) => call('{int} | 0', 'int', 'decimal', value), '9'.repeat(20), '9'],
-    [
-      reasons.longDecimal,
-      (value: string) => call('{decimal} * {decimal}', 'decimal', 'decimal', value, value),
-      '9'.repeat(40),
-      '9.5',
-    ],
-  ])('covers only the affected rows: %s', (reason, rowWith, affected, other) => {
-    expect(explainHiddenDifference(rowWith(affected), true)).toBe(reason)
-    expect(explainHiddenDifference(rowWith(other), true)).toBeUndefined()
+    [call('LN({real})', 'real', 'real', '3'), '1.0986122886681096', '1.0987'],
+    [call('DATE({time})', 'time', 'string', '2024/05/06'), null, '2024-05-06'],
+    [call('JSON_UNQUOTE({json})', 'string', 'json', '19.99'), '20.0', '19.99'],
+    [call('JSON_OBJECT({string}, {any})', 'json', 'string', 'é', 'a'), 'error 1105', '{"é": "a"}'],
+    [call('{int} * {int}', 'int', 'int', '1', '-2'), 'error 1690', '-2'],
+  ])('does not cover ordinary values (%#)', (row, ours, theirs) => {
+    const difference = { ...row, isWrite: false, ours, theirs }
+    expect(explainCall(difference)).toBeUndefined()
+    expect(
+      equivalentsOf(difference).map(({ sql }) => sql),
+      'what TiDB evaluates',
+    ).toEqual([row.call.sql])
+  })
+
+  it('lets TiDB compute a function of a quotient from all of its digits', () => {
+    const quotient = { sql: '(c0 / 3)', kind: 'decimal', template: '{int} / {int}', args: [] } as const
+    const row = call('SQRT({real})', 'real', 'decimal', '0.333333333')
+    const root = { ...row.call, sql: '(SQRT((c0 / 3)))', args: [quotient] }
+    const difference = { ...row, call: root, isWrite: false, ours: '-7', theirs: '0.5773' }
+    expect(explainCall(difference)).toBeUndefined()
+    expect(equivalentsOf(difference)).toContainEqual({ reason: reasons.quotient, sql: '(SQRT((0.333333333)))' })
   })
 })
 

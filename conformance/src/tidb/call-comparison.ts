@@ -1,17 +1,18 @@
 import type { Client, Clients } from './client.ts'
-import { isInternalError, isSameFailure, isSameOutcome, type Outcome } from './outcome.ts'
+import { isSameFailure, isSameOutcome, type Outcome, withoutTrailingZeros } from './outcome.ts'
 import { type Expression, isChoice, type Kind } from './random-expression.ts'
 import type { RandomQuery } from './random-query.ts'
 import type { Row } from './sql-session.ts'
-import {
-  type CallDifference,
-  type CallInRow,
-  explainCall,
-  explainHiddenDifference,
-  reasons,
-} from './tikv-differences.ts'
+import { type CallDifference, type CallInRow, equivalentsOf, explainCall, wantedKinds } from './tikv-differences.ts'
 
 type Subject = Pick<CallInRow, 'call' | 'kind'>
+
+/** Why a row is excluded without a rule of `tikv-differences.ts`. */
+const reasons = {
+  asUnistore: 'as on unistore in some rows, and as without pushdown in the others: the oracles contradict each other',
+  commonFailure: 'not comparable: a call fails for a row on both sides, and the plan decides whether it is reached',
+  repeatedHour: 'not comparable: in the hour that occurs twice, an index orders TIMESTAMP values unlike TiDB',
+} as const
 
 /** By the type numbers of MySQL's protocol. The others are strings. */
 const typesByKind: Readonly<Partial<Record<Kind, readonly number[]>>> = {
@@ -25,9 +26,13 @@ const typesByKind: Readonly<Partial<Record<Kind, readonly number[]>>> = {
 const kindOf = (type: number) =>
   (Object.entries(typesByKind).find(([, types]) => types.includes(type))?.[0] ?? 'string') as Kind
 
+/** A DECIMAL can have digits that its type hides, but that an outer call sees. */
+const allDigits = (sql: string) => `CAST(${sql} AS CHAR)`
+
 function comparableForm({ sql, template }: Expression, kind: Kind): string {
   // TiDB panics on the maximum of a computed BIT value.
   if (kind === 'int' && isChoice(template)) return `${sql} + 0`
+  if (kind === 'decimal') return allDigits(sql)
   // A time can have parts that its type hides, but that an outer call sees.
   return kind === 'time' ? `CAST(${sql} AS DATETIME(6))` : kind === 'duration' ? `CAST(${sql} AS TIME(6))` : sql
 }
@@ -87,12 +92,24 @@ export class CallComparison {
     if (types === undefined) return
     const kind = kindOf(types[0]!.type)
     const argTypes = types.slice(1).map(({ type, isBinary }) => ({ kind: kindOf(type), isBinary }))
+
+    const wanted = wantedKinds(call.template)
+    const argForms = call.args.flatMap(({ sql }, at) => [
+      argTypes[at]!.kind === 'decimal' ? allDigits(sql) : sql,
+      wanted[at] === 'real' || wanted[at] === 'int' ? `${sql} * 1e0` : 'NULL',
+    ])
     const rows = new Map<string, CallInRow>()
-    for (const [id, ...values] of await this.#valuesOf(call.args.map(({ sql }) => sql)))
-      rows.set(id!, { call, kind, args: argTypes.map((type, at) => ({ ...type, value: values[at] ?? null })) })
+    for (const [id, ...values] of await this.#valuesOf(argForms)) {
+      const args = argTypes.map((type, at) => ({
+        ...type,
+        value: values[2 * at] ?? null,
+        real: values[2 * at + 1] ?? null,
+      }))
+      rows.set(id!, { call, kind, args })
+    }
+
     await this.#compareRows({ call, kind }, rows, false)
     if (this.#write !== undefined) await this.#compareRows({ call, kind }, rows, true)
-    for (const [id, row] of rows) this.#exclude(id, explainHiddenDifference(row, this.#write === 'DELETE'))
   }
 
   async #compareRows(subject: Subject, rows: ReadonlyMap<string, CallInRow>, isWrite: boolean): Promise<void> {
@@ -100,9 +117,9 @@ export class CallComparison {
     if ('rows' in all[0] && isSameOutcome(...all)) return
     const reasonsByValues = new Map<string, string | undefined>()
     for (const [id, row] of rows) {
+      if (this.unexplained !== undefined) return
       if (this.excludedRows.has(id)) continue
-      // If the maximum of one group overflows its DECIMAL type, TiDB moves the values of the others to wrong rows.
-      const isByRow = isWrite || row.kind === 'decimal' || all.some((outcome) => 'error' in outcome)
+      const isByRow = isWrite || all.some((outcome) => 'error' in outcome)
       // A computed argument can have digits that its type hides, or fail and so look like NULL.
       const isExact = row.args.every(({ value }, at) => value !== null && row.call.args[at]!.template === '')
       const key = isByRow && isExact ? JSON.stringify(row.args) : id
@@ -127,14 +144,26 @@ export class CallComparison {
     const resultOf = (outcome: Outcome) => {
       if ('error' in outcome) return `error ${outcome.error.errno}`
       if (isWrite) return outcome.rows[0]![0] === '0' ? 'not NULL' : 'NULL'
-      return outcome.rows.find(([other]) => other === id)?.[1] ?? null
+      const value = outcome.rows.find(([other]) => other === id)?.[1] ?? null
+      // TiDB shows the zero date with the precision of `comparableForm` only if it comes from a store.
+      return row.kind === 'time' && value !== null ? withoutTrailingZeros(value) : value
     }
     const difference = { ...row, isWrite, ours: resultOf(outcomes[0]), theirs: resultOf(outcomes[1]) }
     if (difference.ours === difference.theirs) return undefined
     this.differences.push(difference)
-    const reason = 'rows' in outcomes[0] && isInternalError(outcomes[1]) ? reasons.tidbBug : explainCall(difference)
+    const reason = explainCall(difference)
     if (reason !== undefined) return reason
-    const onUnistore = await this.#evaluate(this.#clients.unistore, row, `HEX(id) = '${id}'`, isWrite)
+
+    const filter = `HEX(id) = '${id}'`
+    for (const { reason, sql, setting } of equivalentsOf(difference)) {
+      const subject = { kind: row.kind, call: { ...row.call, sql } }
+      const predicted = await this.#evaluate(this.#clients.withoutPushdown, subject, filter, isWrite, setting)
+      const theirs = resultOf(predicted)
+      if (theirs === difference.ours || isSameFailure(outcomes[0], predicted) || explainCall({ ...difference, theirs }))
+        return reason
+    }
+
+    const onUnistore = await this.#evaluate(this.#clients.unistore, row, filter, isWrite)
     if (resultOf(onUnistore) === difference.ours) return reasons.asUnistore
     this.unexplained ??= difference
     return undefined
@@ -163,11 +192,18 @@ export class CallComparison {
     return Promise.all([evaluate(this.#clients.ours), evaluate(this.#clients.withoutPushdown)])
   }
 
-  #evaluate(client: Client, { call, kind }: Subject, filter: string, isWrite: boolean): Promise<Outcome> {
-    if (isWrite) return client.run(this.#settings, `${this.#write} ${this.#from(filter)} AND ${call.sql} IS NULL`)
+  #evaluate(
+    client: Client,
+    { call, kind }: Subject,
+    filter: string,
+    isWrite: boolean,
+    setting?: string,
+  ): Promise<Outcome> {
+    const settings = setting === undefined ? this.#settings : `${this.#settings}, ${setting}`
+    if (isWrite) return client.run(settings, `${this.#write} ${this.#from(filter)} AND ${call.sql} IS NULL`)
     // A hint can force an aggregate into the store, but not a projection. Each group is one row.
     const list = `MAX(HEX(id)), MAX(${comparableForm(call, kind)})`
-    return client.run(this.#settings, `SELECT /*+ AGG_TO_COP() */ ${list} ${this.#from(filter)} GROUP BY HEX(id)`)
+    return client.run(settings, `SELECT /*+ AGG_TO_COP() */ ${list} ${this.#from(filter)} GROUP BY HEX(id)`)
   }
 
   /** The ID of each row that is not excluded, followed by TiDB's values unless one of them fails. */

@@ -1,5 +1,6 @@
 import { type Random, randomBelow } from '@stratakv/core'
 import { pick } from '../pick.ts'
+import { dateText, documentText, nameText, numberText } from './realistic-text.ts'
 
 export type Family = 'integer' | 'decimal' | 'real' | 'string' | 'time' | 'duration' | 'json' | 'enum' | 'bit'
 
@@ -13,6 +14,8 @@ export interface ColumnType {
   readonly isLarge?: boolean
   /** Set if the values are so far apart that their floating-point sum depends entirely on the order. */
   readonly hasWideRange?: boolean
+  /** Set for a string column whose values are meant to be converted to this kind. */
+  readonly holds?: 'time' | 'real'
   /** Returns a literal of this type. */
   literal(random: Random): string
 }
@@ -204,6 +207,24 @@ function bitType(random: Random): ColumnType {
     BigInt.asUintN(Number(bits), value),
   )
   return { sql: `BIT(${bits})`, family: 'bit', literal: (random) => `${pick(random, values)}` }
+}
+
+const text = {
+  sql: 'VARCHAR(60) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin',
+  family: 'string',
+  collation: 'utf8mb4_bin',
+} as const
+
+/** Columns with text as applications store it, by name. Every table has them. */
+export const realisticTypes: Readonly<Record<string, ColumnType>> = {
+  created: { ...text, holds: 'time', hasWideRange: true, literal: (random) => quote(dateText(random)) },
+  note: {
+    ...text,
+    holds: 'real',
+    hasWideRange: true,
+    literal: (random) => quote(pick(random, [numberText, nameText])(random)),
+  },
+  document: { ...jsonType(), literal: (random) => quote(documentText(random)) },
 }
 
 const typeFactories = [

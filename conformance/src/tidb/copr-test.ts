@@ -7,7 +7,6 @@ import { countSignatures, reachedSignatureCount } from './reached-signatures.ts'
 import type { TidbSuite, TidbSuiteContext } from './suite.ts'
 import { TidbCluster } from './tidb-cluster.ts'
 import type { TidbServer } from './tidb-server.ts'
-import { explainCoprTestDifference } from './tikv-differences.ts'
 
 const database = 'copr_test'
 const concurrency = 4
@@ -71,8 +70,7 @@ async function load(server: TidbServer, statements: readonly Statement[]): Promi
 }
 
 async function compare({ reporter, isVerbose }: TidbSuiteContext, servers: Servers, queries: readonly Statement[]) {
-  const counts = { same: 0, errors: 0, refused: 0, unexplained: 0 }
-  const explained = new Map<string, { count: number; example: string }>()
+  const counts = { same: 0, errors: 0, asWithoutPushdown: 0, refused: 0, unexplained: 0 }
   const note = (text: string) => console.log(`     copr-test: ${text}`)
   let next = 0
   const work = async (): Promise<void> => {
@@ -89,17 +87,11 @@ async function compare({ reporter, isVerbose }: TidbSuiteContext, servers: Serve
         continue
       }
       const withoutPushdown = await run(2)
-      const reason = isRefusal(ours) ? undefined : explainCoprTestDifference({ sql, ours, unistore, withoutPushdown })
-      if (reason === undefined) counts[isRefusal(ours) ? 'refused' : 'unexplained']++
-      else
-        explained.set(reason, {
-          example: place,
-          ...explained.get(reason),
-          count: 1 + (explained.get(reason)?.count ?? 0),
-        })
-      if (reason !== undefined && !isVerbose) continue
+      const isExplained = !isRefusal(ours) && isSameOutcome(ours, withoutPushdown)
+      counts[isExplained ? 'asWithoutPushdown' : isRefusal(ours) ? 'refused' : 'unexplained']++
+      if (isExplained && !isVerbose) continue
       const lines = [
-        `${reason ?? 'UNEXPLAINED'} (${place})`,
+        `${isExplained ? 'as without pushdown' : 'UNEXPLAINED'} (${place})`,
         sql,
         `StrataKV: ${describeOutcome(ours, unistore)}`,
         `unistore: ${describeOutcome(unistore, ours)}`,
@@ -111,8 +103,7 @@ async function compare({ reporter, isVerbose }: TidbSuiteContext, servers: Serve
   }
   await Promise.all(Array.from({ length: concurrency }, work))
   note(`${queries.length} queries: ${counts.same} with the rows of unistore, ${counts.errors} with its error`)
-  for (const [reason, { count, example }] of [...explained].sort((a, b) => b[1].count - a[1].count))
-    note(`${count} ${reason}. Example: ${example}`)
+  note(`${counts.asWithoutPushdown} as without pushdown: only unistore differs`)
   note(`${reachedSignatureCount()} signatures have reached the store in this run`)
   reporter[counts.unexplained === 0 ? 'pass' : 'fail'](
     'copr-test/results',

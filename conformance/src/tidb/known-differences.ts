@@ -53,10 +53,13 @@ export function explainDifference(difference: Difference): string | undefined {
     return 'as without pushdown in some columns, and as on unistore in the others: the oracles contradict each other'
   if (isSameFailure(ours, withoutPushdown) || isSameFailure(ours, unistore))
     return "fail in both, but TiDB has several numbers for the error, or reports a store's as 1105"
-  const failsToConvert = (outcome: Outcome) => failsWith(cannotConvertString, outcome)
-  if ((failsToConvert(ours) && 'rows' in withoutPushdown) || (failsToConvert(withoutPushdown) && 'rows' in ours))
-    return 'not comparable: TiDB fails to convert a string (error 3854) in a row that the other plan filters out first'
   return undefined
+}
+
+/** Whether only one side has failed, on a string that another character set cannot hold. */
+export function failsToConvertOnOneSide({ ours, withoutPushdown }: Difference): boolean {
+  const fails = (outcome: Outcome) => failsWith(cannotConvertString, outcome)
+  return (fails(ours) && 'rows' in withoutPushdown) || (fails(withoutPushdown) && 'rows' in ours)
 }
 
 /** If a bug of TiDB's planner may have caused the difference, returns the statement in a form that avoids the bug. */

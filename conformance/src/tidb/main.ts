@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util'
-import { randomBelow, systemClock, systemRandom } from '@stratakv/core'
+import { systemClock } from '@stratakv/core'
 import { TestReporter } from '../test-reporter.ts'
 import { accessSuite } from './access.ts'
 import { coexistenceSuite } from './coexistence.ts'
@@ -26,6 +26,9 @@ const suites: readonly TidbSuite[] = [
   recordSuite,
   weightTablesSuite,
 ]
+
+/** Fixed, so that only a change can make the suites fail. Other seeds look for new bugs. */
+const defaultSeed = 1
 
 /** The exit code that `scripts/steps.sh` shows as skipped. */
 const skippedExitCode = 77
@@ -57,7 +60,7 @@ function readArguments() {
     needsHelp: values.help === true,
     selected: named.length > 0 ? named : suites.filter(({ isDefault }) => isDefault),
     options: {
-      seed: read('seed', 0) ?? randomBelow(systemRandom(), 1_000_000),
+      seed: read('seed', 0) ?? defaultSeed,
       queries: read('queries', 1),
       seconds: read('seconds', 1),
       rows: read('rows', 1),

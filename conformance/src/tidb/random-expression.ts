@@ -52,6 +52,7 @@ const choices: Readonly<Record<string, readonly string[]>> = {
   shape: lines('10 ; 5, 2 ; 20, 0 ; 30, 10 ; 65, 30'),
   compare: lines('= ; <> ; < ; <= ; > ; >= ; <=>'),
   path: lines(`'$' ; '$.a' ; '$.b' ; '$[0]' ; '$[1]' ; '$[5]' ; '$.a[0]' ; '$[0][0]' ; '$."c"'`),
+  member: lines(`'$.a' ; '$.b' ; '$.c'`),
   paths: lines(`'$.*' ; '$[*]' ; '$**[0]' ; '$**.a' ; '$[0]', '$.a'`),
   format: lines(
     `'%Y-%m-%d' ; '%a %b %c %D %e %f' ; '%H %h %I %i %j %k %l' ; '%M %p %r %S %T' ; '%U %u %V %v %W %w %X %x %y %%'`,
@@ -98,6 +99,7 @@ const templates: Readonly<Record<Kind, readonly string[]>> = {
     HEX({any}) ; SPACE({int} % 5) ; ELT({int}, {string}, {any}) ; CONV({string}, {base}, {base}) ; MD5({any}) ; SHA1({string})
     CAST({any} AS CHAR) ; CAST({any} AS CHAR(3)) ; CAST({any} AS BINARY) ; CAST({any} AS BINARY(6))
     MONTHNAME({time}) ; DATE_FORMAT({time}, {format}) ; JSON_TYPE({json}) ; JSON_UNQUOTE({json})
+    JSON_UNQUOTE(JSON_EXTRACT({json}, {member})) ; JSON_UNQUOTE(JSON_EXTRACT({json}, {member})) ; JSON_UNQUOTE(JSON_EXTRACT({json}, {member}))
   `),
   time: lines(`
     DATE({time}) ; CAST({any} AS DATE) ; CAST({any} AS DATETIME({precision})) ; CAST({any} AS DATETIME({precision}))
@@ -111,7 +113,7 @@ const templates: Readonly<Record<Kind, readonly string[]>> = {
   json: lines(`
     JSON_EXTRACT({json}, {path}) ; JSON_EXTRACT({json}, {paths}) ; JSON_ARRAY({any}, {any}) ; JSON_OBJECT('a', {any}, 'b', {json})
     JSON_SET({json}, {path}, {any}) ; JSON_INSERT({json}, {path}, {any}) ; JSON_REMOVE({json}, {path}) ; JSON_MERGE({json}, {json})
-    CAST({any} AS JSON) ; CAST(CAST({json} AS CHAR) AS JSON)
+    CAST({any} AS JSON) ; CAST(CAST({json} AS CHAR) AS JSON) ; JSON_OBJECT({string}, {any})
   `),
 }
 const kinds = Object.keys(templates) as Kind[]
@@ -125,7 +127,10 @@ export function constantOf(random: Random, kind: Kind): string {
 }
 
 function leaf(random: Random, columns: readonly Column[], kind: Kind, mayBeConstant: boolean): Expression {
-  const matching = columns.filter(({ type }) => kindsByFamily[type.family] === kind)
+  const readsText = chance(random, 50)
+  const matching = columns.filter(
+    ({ type }) => kindsByFamily[type.family] === kind || (readsText && type.holds === kind),
+  )
   if (mayBeConstant && (matching.length === 0 || chance(random, 35)))
     return { sql: chance(random, 4) ? 'NULL' : constantOf(random, kind), kind, template: '', args: [] }
   // A column of another type makes TiDB add a cast.
@@ -133,6 +138,18 @@ function leaf(random: Random, columns: readonly Column[], kind: Kind, mayBeConst
   const column = { sql: name, kind: kindsByFamily[type.family], template: '', args: [] }
   if (kind !== 'json' || matching.length > 0) return column
   return { sql: `JSON_ARRAY(${name})`, kind, template: 'JSON_ARRAY({any})', args: [column] }
+}
+
+/** The text of a call with other SQL in the places of its arguments. */
+export function withArguments({ sql, args }: Expression, replacements: readonly string[]): string {
+  let result = ''
+  let rest = sql
+  for (const [index, arg] of args.entries()) {
+    const start = rest.indexOf(arg.sql)
+    result += rest.slice(0, start) + replacements[index]
+    rest = rest.slice(start + arg.sql.length)
+  }
+  return result + rest
 }
 
 /** An expression with functions that are nested up to `depth` levels deep. It uses at least one column. */

@@ -1,6 +1,6 @@
 import { type Random, randomBelow } from '@stratakv/core'
 import { pick } from '../pick.ts'
-import { type ColumnType, chance, randomColumnType, several } from './column-types.ts'
+import { type ColumnType, chance, randomColumnType, realisticTypes, several } from './column-types.ts'
 
 export interface Column {
   readonly name: string
@@ -38,7 +38,8 @@ export function randomTable(random: Random, name: string): RandomTable {
     literal: (random) => pick(random, [...ids, '0']),
   }
   const id: Column = { name: 'id', type: idType, isNullable: false, commonValues: ['1', '7'] }
-  const initial = [id, ...several(random, 6, 10, (index) => randomColumn(random, `c${index}`))]
+  const realistic = Object.entries(realisticTypes).map(([name, type]) => randomColumn(random, name, type))
+  const initial = [id, ...several(random, 6, 10, (index) => randomColumn(random, `c${index}`)), ...realistic]
   const added = several(random, 0, 2, (index) => randomColumn(random, `added${index}`))
   const columns = [...initial, ...added]
   const partitioning = chance(random, 25) ? pick(random, partitionings) : ''
@@ -66,7 +67,7 @@ export function randomTable(random: Random, name: string): RandomTable {
     }),
     `DELETE FROM ${name} WHERE id % 13 = 5`,
     // With the extremes of DOUBLE in a histogram, TiDB's cost estimates overflow and it finds no plan (error 1815).
-    ...(chance(random, 50) && !columns.some(({ type }) => type.hasWideRange)
+    ...(chance(random, 50) && !columns.some(({ type }) => type.family === 'real' && type.hasWideRange)
       ? [`ANALYZE TABLE ${name} WITH 4 BUCKETS, 2 TOPN`]
       : []),
   ]
@@ -93,8 +94,7 @@ function randomIds(count: number, isUnsigned: boolean): string[] {
   return Array.from({ length: count }, (_, index) => `${(index % 10 === 2 && edges[(index - 2) / 10]) || index}`)
 }
 
-function randomColumn(random: Random, name: string): Column {
-  const type = randomColumnType(random)
+function randomColumn(random: Random, name: string, type = randomColumnType(random)): Column {
   return { name, type, isNullable: chance(random, 70), commonValues: several(random, 3, 9, () => type.literal(random)) }
 }
 

@@ -217,5 +217,7 @@ function randomSettings(random: Random): string {
     `time_zone = '${pick(random, timeZones)}'`,
     `tidb_partition_prune_mode = '${pick(random, ['static', 'dynamic'])}'`,
     `tidb_opt_distinct_agg_push_down = ${chance(random, 25) ? 'ON' : 'OFF'}`,
+    // The comparison of calls turns it off for single statements.
+    'tidb_enable_vectorized_expression = ON',
   ].join(', ')}`
 }

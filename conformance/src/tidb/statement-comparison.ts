@@ -1,6 +1,12 @@
 import { CallComparison } from './call-comparison.ts'
 import type { Clients } from './client.ts'
-import { avoidPlannerBug, type Difference, explainDifference, hasNamedTimeZone } from './known-differences.ts'
+import {
+  avoidPlannerBug,
+  type Difference,
+  explainDifference,
+  failsToConvertOnOneSide,
+  hasNamedTimeZone,
+} from './known-differences.ts'
 import { isRefusal, isSameOutcome, isSameUpToPrecision, type Outcome } from './outcome.ts'
 import type { RandomQuery } from './random-query.ts'
 import type { CallDifference } from './tikv-differences.ts'
@@ -71,6 +77,8 @@ export class StatementComparison {
     const [outcome, expected] = 'error' in ours ? [ours, failures.ours] : [withoutPushdown, failures.theirs]
     if (expected.some((failure) => isSameOutcome(failure, outcome)))
       return 'not comparable: the plan evaluates a call that is known to fail for a row before it can skip that row'
+    if (failsToConvertOnOneSide(difference))
+      return 'not comparable: TiDB fails to convert a string (error 3854) in a row that the other plan filters out first'
     if (await this.#isAsUnistoreInUtc(difference))
       return 'as on unistore in UTC: the result depends on the plan, and unistore ignores daylight saving time'
     const variant = avoidPlannerBug(difference)

@@ -1,13 +1,24 @@
-import { isSameOutcome, type Outcome, withoutTrailingZeros } from './outcome.ts'
-import { type Expression, isChoice, type Kind } from './random-expression.ts'
+import { type Expression, isChoice, type Kind, withArguments } from './random-expression.ts'
 
-// The functions whose results differ between a store and TiDB itself. docs/guides/tidb.md lists them for users.
+// The calls whose results differ between a store and TiDB itself. docs/guides/tidb.md lists them for users.
+//
+// No rule sees the result of the store. It predicts that result, either as a value or as another expression for TiDB to
+// evaluate, and a difference is explained only if the store has returned exactly that.
+
+interface ArgumentInRow {
+  readonly kind: Kind
+  readonly isBinary: boolean
+  /** A DECIMAL has all of its digits, also those that its type hides. */
+  readonly value: string | null
+  /** The value as a DOUBLE, if the call wants that or an integer. */
+  readonly real?: string | null
+}
 
 /** A call, with the values of its arguments in one row. The kinds are those that TiDB has derived. */
 export interface CallInRow {
   readonly call: Expression
   readonly kind: Kind
-  readonly args: readonly { readonly kind: Kind; readonly isBinary: boolean; readonly value: string | null }[]
+  readonly args: readonly ArgumentInRow[]
 }
 
 /** A call that has different results in the store and in TiDB, although its arguments have the same values. */
@@ -18,345 +29,342 @@ export interface CallDifference extends CallInRow {
   readonly theirs: string | null
 }
 
-/** An argument of a call, and the kind that the call wants in its place. */
-interface Argument {
-  readonly kind: Kind
-  readonly isBinary: boolean
+/** An expression whose result in TiDB is the one that the store must have for a call. */
+export interface Equivalent {
+  readonly reason: string
+  readonly sql: string
+  /** An assignment of a session variable. */
+  readonly setting?: string
+}
+
+interface Argument extends ArgumentInRow {
+  readonly sql: string
+  /** The kind that the call wants in this place. */
   readonly wanted: string
   readonly value: string
 }
 
-/** SQL's NULL is the text `NULL`. */
+/** What a rule knows. SQL's NULL is the text `NULL`. */
 interface Call extends Omit<CallDifference, 'args' | 'ours' | 'theirs'> {
   readonly template: string
   readonly args: readonly Argument[]
-  readonly ours: string
   readonly theirs: string
 }
 
 export const reasons = {
   library: 'as in TiKV: the last digits of a mathematical function depend on the library',
-  zeroInDate: 'as in TiKV: functions of the calendar are NULL for a date with a zero month or day',
-  zeroDate: 'as in TiKV: a conversion can return the zero date, because TiDB does not send the SQL mode',
-  unusualTime: 'as in TiKV: fewer unusual strings and numbers are taken for a date or a time',
-  jsonText: 'as in TiKV: JSON text has 1.0 for a whole double, and other exponents and escapes',
-  quotient: 'as in TiKV: a quotient keeps its hidden digits as a DOUBLE',
-  negativeTie: 'as in TiKV: a negative TIME is rounded away from zero',
-  invalidText: 'as in TiKV: a function of characters fails on bytes that are not UTF-8',
-  largeJsonInteger: 'as in TiKV: a JSON integer above the signed range wraps around, and is not clamped',
-  timeType: 'as in TiKV: a time has its own precision in the store, and that of its expression outside',
+  quotient: 'as in TiKV: a DECIMAL keeps its hidden digits as a DOUBLE',
   invalidClock: 'as in TiKV: HOUR to MICROSECOND of an invalid TIME fail in a strict write',
   timeOverflow: 'as in TiKV: a time that is rounded up to the year 10000 is NULL',
-  zeroByte: 'as in TiKV: a zero byte after a number is reported like any other text',
-  bitAsText: 'as in TiKV: CONV reads the bytes of a BIT value as text',
-  emptyCondition: 'as in TiKV: an empty string as a condition is false, also in a strict write',
-  unsignedBits: 'as in TiKV: BIT_AND, BIT_OR and BIT_XOR clamp an unsigned DECIMAL to the signed range',
-  asUnistore: 'as on unistore in some rows, and as without pushdown in the others: the oracles contradict each other',
-  commonFailure: 'not comparable: a call fails for a row on both sides, and the plan decides whether it is reached',
-  repeatedHour: 'not comparable: in the hour that occurs twice, an index orders TIMESTAMP values unlike TiDB',
-  afterNull: 'as in TiKV: an argument is converted, and can fail, although an earlier one is NULL',
-  nullArgument: 'not comparable: TiDB reports a problem with one argument although another is NULL',
-  longDecimal: "not comparable: a DECIMAL has more digits than its type, and TiDB's operators treat those differently",
-  tidbBug: 'as in TiKV and MySQL: TiDB v6.1.0 has a bug in this function',
+  afterNull: 'as in TiKV: an argument is converted, and can fail, although another one is NULL',
+  nullArgument: 'as in TiKV: a call with a NULL argument is NULL, without a check of the others',
+  invalidText: 'as in TiKV: a JSON key must be valid UTF-8',
+  rowByRow: 'as in TiDB without vectorized expressions',
+  longDecimal: 'a DECIMAL that is too long is cut after it is computed, but TiDB cuts its operands or fails',
+  tidbBug: 'TiDB v6.1.0 has a bug in this function',
 } as const
 
-/** What a sum and its division add to a value. If that is too long, TiDB moves the averages to other groups. */
-const digitsOfAverage = { value: '0.0000' }
-
-/** For a date with delimiters, or the number `[YY]YYMMDD[hhmmss]` without its leading zeros. */
-const hasZeroInDate = (text: string) =>
-  /^"?\d{4}-(00-\d\d|\d\d-00)|^\d{0,4}(00\d\d|\d\d00)(\d{6})?(\.|$)|^\d00(\d{6})?(\.|$)/.test(text)
-const isUsualTime = (text: string) => /^"?\d{4}-\d\d-\d\d( \d\d:\d\d:\d\d(\.\d+)?)?"?$/.test(text)
-const isUsualDuration = (text: string) => /^"?-?\d{1,3}:\d\d:\d\d(\.\d+)?"?$/.test(text)
-const isZeroDate = (text: string) => text.startsWith('0000-00-00')
-const isComparison = (template: string) => /\{same\}|\{compare\}|\} [<=>]+ \{any/.test(template)
-/** What is NULL with a warning in a query is an error in a strict write. */
-const isRejected = (result: string) => result === 'NULL' || result === 'error 1292'
-
-function isWithin(tolerance: number, ours: string, theirs: string): boolean {
-  return Math.abs(Number(ours) - Number(theirs)) <= tolerance * Math.max(1, Math.abs(Number(ours)))
+/** The kinds that a template wants for its arguments. */
+export function wantedKinds(template: string): string[] {
+  return template.match(/(?<=\{)(any|same|int|decimal|real|string|time|duration|json)(?=\})/g) ?? []
 }
 
-/** True if arithmetic on these numbers can need more than the 65 digits of a DECIMAL, or its nine groups of nine. */
-function mayExceedDecimal(args: readonly { readonly value: string | null }[]): boolean {
-  const parts = args.flatMap(({ value }) => value?.match(/\d+/g) ?? [])
-  const groupCount = parts.reduce((sum, { length }) => sum + Math.ceil(length / 9), 0)
-  return parts.join('').length > 65 || groupCount > 9
+const isError = (result: string) => result.startsWith('error')
+const isNull = ({ value }: Argument) => value === 'NULL'
+const numberOf = ({ kind, real, value }: Argument) => Number(kind === 'decimal' ? value : (real ?? value))
+const literal = (text: string) => `_utf8mb4 x'${Buffer.from(text).toString('hex')}'`
+
+const mathFunctions: Readonly<Record<string, (x: number, y?: number) => number>> = {
+  LN: Math.log,
+  LOG: (base, x) => Math.log(x!) / Math.log(base),
+  LOG2: Math.log2,
+  LOG10: Math.log10,
+  EXP: Math.exp,
+  POW: (x, y) => x ** y!,
+  SIN: Math.sin,
+  COS: Math.cos,
+  COT: (x) => 1 / Math.tan(x),
+  ASIN: Math.asin,
+  ACOS: Math.acos,
+  ATAN: (y, x) => (x === undefined ? Math.atan(y) : Math.atan2(y, x)),
+  DEGREES: (x) => x * (180 / Math.PI),
+  RADIANS: (x) => x * (Math.PI / 180),
 }
 
-/** The arguments that the call converts to `kind`, explicitly or not. */
-function convertedTo(kind: 'time' | 'duration', { template, args }: Call): Argument[] {
-  const isCast = (kind === 'time' ? /AS DATE/ : /AS TIME\(/).test(template)
-  // A comparison converts all of its arguments to the type of one of them.
-  const isCompared = isComparison(template) && args.some((arg) => arg.kind === kind)
-  if (isCast && template.startsWith('CAST(CAST')) return args.map((arg) => ({ ...arg, kind: 'string' }))
-  if (isCast && template.includes('+ 0')) return args.map((arg) => ({ ...arg, kind: 'decimal' }))
-  return args.filter(
-    (arg) => arg.kind !== kind && arg.value !== 'NULL' && (isCast || isCompared || arg.wanted === kind),
+/** The store uses JavaScript's library too, so TiDB must confirm all but the last digits, unless it is known to be wrong. */
+function mathResult({ call, template, args, theirs }: Call): number | string | undefined {
+  const name = template.split('(')[0]!
+  const inputs = args.map(numberOf)
+  if (name === 'POW') inputs.push(Number(/(-?\d+)\)+$/.exec(call.sql)?.[1]))
+  const result = mathFunctions[name]?.(inputs[0]!, inputs[1])
+  if (result === undefined || Number.isNaN(result)) return undefined
+
+  const isSubnormal = /^(LN|LOG|COT)/.test(name) && inputs.some((x) => x !== 0 && Math.abs(x) < 2.3e-308)
+  const overflowsInTidb = /^(DEGREES|RADIANS)/.test(name) && Math.abs(inputs[0]!) > 9e305
+  if (isSubnormal || overflowsInTidb) return Number.isFinite(result) ? result : 'error 1690'
+
+  // Go loses more digits where these functions are steep.
+  const isSteep = /^A(SIN|COS)/.test(name) ? Math.abs(inputs[0]!) > 0.999 : name === 'COT' && Math.abs(result) > 100
+  const tolerance = (isSteep ? 1e-9 : 1e-13) * Math.max(1, Math.abs(result))
+  return Math.abs(result - Number(theirs)) <= tolerance ? result : undefined
+}
+
+const inGroups = (digits: number) => 9 * Math.ceil(digits / 9)
+
+/** The result as `unscaled / 10^scale`. A quotient ends after whole groups of digits, as in MySQL. */
+function calculate(operator: string, operands: readonly string[]): { unscaled: bigint; scale: number } {
+  const [left, right] = operands.map((text) => BigInt(text.replace('.', ''))) as [bigint, bigint]
+  const [leftScale, rightScale] = operands.map((text) => text.split('.')[1]?.length ?? 0) as [number, number]
+  const shifted = (value: bigint, places: number) => value * 10n ** BigInt(places)
+  if (operator === '*') return { unscaled: left * right, scale: leftScale + rightScale }
+  if (operator === '/') {
+    const scale = Math.max(inGroups(leftScale) + inGroups(rightScale), inGroups(leftScale + rightScale + 4))
+    return { unscaled: shifted(left, scale + rightScale - leftScale) / right, scale }
+  }
+  const scale = Math.max(leftScale, rightScale)
+  return {
+    unscaled: shifted(left, scale - leftScale) + shifted(operator === '+' ? right : -right, scale - rightScale),
+    scale,
+  }
+}
+
+/** The exact result of arithmetic, cut to the digits that fit in nine groups of nine. Only for long operands. */
+function longDecimalResult({ template, kind, args, isWrite }: Call): string | undefined {
+  const operator = /^\{\w+\} ([-+*/]) /.exec(template)?.[1]
+  const texts = args.map(({ kind, value }) =>
+    kind === 'time' || kind === 'duration' ? value.replace(/\b[- :]/g, '') : value,
   )
+  if (kind !== 'decimal' || operator === undefined || !texts.every((text) => /^-?[\d.]+$/.test(text))) return undefined
+  if (operator === '/' && Number(texts[1]) === 0) return undefined
+
+  const { unscaled, scale } = calculate(operator, texts)
+  const operandDigits = texts
+    .flatMap((text) => text.match(/\d+/g)!)
+    .reduce((sum, { length }) => sum + inGroups(length), 0)
+  if (operandDigits <= 72 && scale <= 30) return undefined
+
+  const digits = `${unscaled}`.replace('-', '').padStart(scale + 1, '0')
+  const point = digits.length - scale
+  if (point > 81) return 'error 1690'
+  if (isWrite) return 'not NULL'
+
+  const fraction = digits.slice(point, point + Math.min(81 - inGroups(point), operator === '*' ? 36 : scale))
+  const text = digits.slice(0, point) + (fraction && `.${fraction}`)
+  return unscaled < 0n && /[1-9]/.test(text) ? `-${text}` : text
 }
 
-/** To another type, or from bytes to a character set. */
-const isConverted = ({ kind, wanted, value }: Argument) =>
-  value !== 'NULL' && (kind !== wanted || /^0x|\P{ASCII}/u.test(value))
-
-function hasUnusualTime(call: Call): boolean {
-  return (
-    convertedTo('time', call).some(({ kind, value }) => !['int', 'duration'].includes(kind) && !isUsualTime(value)) ||
-    convertedTo('duration', call).some(
-      ({ kind, value }) => ['string', 'json'].includes(kind) && !isUsualDuration(value),
-    )
-  )
-}
-
-/** The JSON arguments that the call takes as text. A date or a time is parsed from the text. */
-function jsonAsText({ template, kind, args }: Call): Argument[] {
-  if (/^JSON_(?!UNQUOTE)/.test(template)) return []
-  const takesText = ['string', 'time', 'duration'].includes(kind) || /^(LENGTH|CAST\(CAST)/.test(template)
-  return args.filter((arg) => arg.kind === 'json' && (takesText || ['string', 'time', 'duration'].includes(arg.wanted)))
-}
-
-type Rule = readonly [reason: string, applies: (call: Call) => boolean]
-
-/** Cases in which TiKV's source, and so the store, has another rule than TiDB. */
-const tikvRules: readonly Rule[] = [
-  [
-    reasons.library,
-    ({ template, ours, theirs }) =>
-      /^(LN|LOG|EXP|POW|A?SIN|A?COS|COT|ATAN|DEGREES|RADIANS)/.test(template) && isWithin(1e-13, ours, theirs),
-  ],
-  [
-    reasons.library,
-    // Go loses more digits where these functions are steep.
-    ({ template, args, ours, theirs }) =>
-      ((/^A(SIN|COS)/.test(template) && Math.abs(numberOf(args[0]!)) > 0.999) ||
-        (template.startsWith('COT') && Math.abs(Number(ours)) > 100)) &&
-      isWithin(1e-9, ours, theirs),
-  ],
-  [
-    reasons.zeroInDate,
-    ({ template, args, ours }) =>
-      /^(DATE|WEEK|MONTHNAME)/.test(template) &&
-      isRejected(ours) &&
-      // A YEAR becomes a date without a month.
-      args.some(({ value }) => hasZeroInDate(value) || /^\d{4}$|^[0.]+$/.test(value)),
-  ],
-  [
-    reasons.zeroDate,
-    (call) =>
-      isRejected(call.theirs) &&
-      [...convertedTo('time', call), ...convertedTo('duration', call)].some(
-        ({ value }) => /^[0 :.-]+$/.test(value) || hasZeroInDate(value),
-      ),
-  ],
-  [
-    reasons.zeroDate,
-    ({ template, args, theirs }) => template.includes('AS DATE') && hasZeroInDate(args[0]!.value) && isRejected(theirs),
-  ],
-  [
-    reasons.zeroDate,
-    (call) =>
-      // A number below 1 is the zero date, which TiDB rejects, or to which it adds the fraction.
-      convertedTo('time', call).some(({ kind, value }) =>
-        call.kind === 'time' && !isComparison(call.template)
-          ? isZeroDate(call.ours) && (isRejected(call.theirs) || isZeroDate(call.theirs))
-          : (kind === 'decimal' || kind === 'real') && Math.abs(Number(value)) < 1,
-      ),
-  ],
-  [
-    reasons.zeroDate,
-    // The comparison of a column with constants is not taken apart.
-    ({ call, theirs }) =>
-      theirs === 'error 1292' && call.args.some(({ template, sql }) => template === '' && sql.includes("'0000-00-00")),
-  ],
-  [reasons.unusualTime, (call) => hasUnusualTime(call) && (isRejected(call.ours) || isComparison(call.template))],
-  [
-    reasons.invalidClock,
-    (call) =>
-      /^(HOUR|MINUTE|SECOND|MICROSECOND)/.test(call.template) &&
-      /^error (1292|1690)/.test(call.ours) &&
-      call.theirs === 'NULL' &&
-      convertedTo('duration', call).length > 0,
-  ],
-  [
-    reasons.timeOverflow,
-    ({ template, args, ours }) =>
-      template.includes('AS DATETIME') && isRejected(ours) && args[0]!.value.startsWith('9999-12-31 23:59:59.'),
-  ],
-  [
-    reasons.timeType,
-    ({ call, args, ours, theirs }) =>
-      [call, ...args].some(({ kind }) => kind === 'time' || kind === 'duration') &&
-      ours.includes(':') &&
-      withoutTrailingZeros(ours) === withoutTrailingZeros(theirs),
-  ],
-  [
-    reasons.timeType,
-    ({ call, args }) =>
-      args.some(({ kind, value }, index) => {
-        const { template } = call.args[index]!
-        // TiDB also turns a DATE with a zero month into a DATETIME.
-        return ['time', 'duration'].includes(kind) && (isChoice(template) || (template !== '' && hasZeroInDate(value)))
-      }),
-  ],
+/** Each returns the result of the store, or `undefined` if it does not apply. A number is a DOUBLE. */
+const valueRules: readonly (readonly [reason: string, predict: (call: Call) => string | number | undefined])[] = [
+  [reasons.library, mathResult],
+  [reasons.longDecimal, longDecimalResult],
   [
     reasons.nullArgument,
-    ({ args, ours, theirs }) =>
-      ours === 'NULL' && theirs.startsWith('error') && args.some(({ value }) => value === 'NULL'),
+    ({ template, args, theirs }) =>
+      /^(WEEK|JSON_(SET|INSERT|REMOVE|EXTRACT))/.test(template) && isError(theirs) && isNull(args[0]!)
+        ? 'NULL'
+        : undefined,
+  ],
+  [
+    reasons.invalidText,
+    ({ template, args: [key] }) =>
+      template.startsWith('JSON_OBJECT({string}') && key!.value.startsWith('0x') ? 'error 1105' : undefined,
+  ],
+  [
+    // It takes a negative factor of an unsigned number for unsigned, and so misses an overflow.
+    reasons.tidbBug,
+    ({ template, kind, args, theirs }) =>
+      kind === 'int' && template.includes('} * {') && /^\d/.test(theirs) && numberOf(args[0]!) * numberOf(args[1]!) < 0
+        ? 'error 1690'
+        : undefined,
+  ],
+]
+
+/** The call with other arguments where `replace` returns one, or `undefined` if it returns none. */
+function replacing(
+  { call, args }: Call,
+  replace: (arg: Argument, index: number) => string | false,
+): string | undefined {
+  const replacements = args.map(replace)
+  if (replacements.every((sql) => sql === false)) return undefined
+  return withArguments(
+    call,
+    replacements.map((sql, index) => sql || args[index]!.sql),
+  )
+}
+
+function mayConvertToTime({ template, args }: Call): boolean {
+  return (
+    /\{(time|duration)\}|AS (DATE|TIME)/.test(template) ||
+    args.some(({ kind }) => kind === 'time' || kind === 'duration')
+  )
+}
+
+const harmlessValues: Readonly<Record<Kind, string>> = {
+  int: '1',
+  decimal: '1.0',
+  real: '1e0',
+  string: "'1'",
+  time: "DATE '2021-01-01'",
+  duration: "TIME '00:00:01'",
+  json: "CAST('1' AS JSON)",
+}
+
+/** Each returns the SQL of an `Equivalent`, or `undefined` if it does not apply. */
+const equivalenceRules: readonly (readonly [
+  reason: string,
+  rewrite: (call: Call) => string | undefined,
+  setting?: string,
+])[] = [
+  [reasons.rowByRow, ({ call }) => call.sql, 'tidb_enable_vectorized_expression = OFF'],
+  [
+    reasons.quotient,
+    (call) =>
+      replacing(call, (arg) => arg.kind === 'decimal' && / [*/] /.test(arg.sql) && !isNull(arg) && `(${arg.value})`),
+  ],
+  [
+    reasons.invalidClock,
+    ({ template, args, isWrite, theirs }) =>
+      isWrite && theirs === 'NULL' && /^(HOUR|MINUTE|SECOND|MICROSECOND)/.test(template)
+        ? `TIME_TO_SEC(${args[0]!.sql})`
+        : undefined,
   ],
   [
     reasons.afterNull,
-    ({ args, ours, theirs }) =>
-      ours.startsWith('error') &&
-      theirs === 'NULL' &&
-      args.some((arg, index) => isConverted(arg) && args.slice(0, index).some(({ value }) => value === 'NULL')),
+    (call) => {
+      if (call.theirs !== 'NULL' || isChoice(call.template)) return undefined
+      const sql = replacing(
+        call,
+        (arg) => isNull(arg) && (harmlessValues[arg.wanted as Kind] ?? harmlessValues[arg.kind]),
+      )
+      // This has the error of the call, or else is NULL.
+      return sql && `ELT(2 + ISNULL(${sql}), '')`
+    },
   ],
   [
-    reasons.commonFailure,
-    // The text is both too large for an integer and not one.
-    ({ args, ours, theirs }) =>
-      ours === 'error 1292' && theirs === 'error 1690' && args.some(({ value }) => /^-?\d{19,}\D/.test(value)),
-  ],
-  [reasons.zeroByte, ({ args, ours }) => ours === 'error 1292' && args.some(({ value }) => /[\d.]\0/.test(value))],
-  [
-    reasons.bitAsText,
-    ({ template, args }) => template.startsWith('CONV') && args[0]!.kind === 'int' && !/^-?\d\d+$/.test(args[0]!.value),
+    reasons.timeOverflow,
+    ({ call, template, args }) =>
+      template.includes('AS DATETIME') && args[0]!.value.startsWith('9999-12-31 23:59:59.')
+        ? withArguments(call, [`CONCAT(${args[0]!.sql})`])
+        : undefined,
   ],
   [
-    reasons.negativeTie,
-    ({ template, args }) =>
-      args.some(
-        ({ kind, wanted, value }) =>
-          kind === 'duration' && (template.startsWith('CAST') || wanted !== 'duration') && /^-.*\.\d*50*$/.test(value),
+    // It fails with an error of Go's `strconv` if one character follows a date. A store ignores that character after the
+    // seconds, and otherwise rejects the text like any other.
+    reasons.tidbBug,
+    (call) =>
+      replacing(call, ({ kind, value }) => {
+        if (!mayConvertToTime(call) || (kind !== 'string' && kind !== 'json')) return false
+        const text = value.replace(/^"|"$/g, '').trim()
+        const [, complete] = /^((?:\d+\D+){5}\d+)[^\dZ]$/.exec(text) ?? []
+        if (complete !== undefined) return literal(complete)
+        return call.theirs === 'error 1105' && /^\d.*\D$/s.test(text) && "'invalid'"
+      }),
+  ],
+  [
+    // It ignores the path if the document is a scalar.
+    reasons.tidbBug,
+    ({ call, template }) =>
+      template === 'JSON_LENGTH({json}, {path})'
+        ? `JSON_LENGTH${call.sql.replace('JSON_LENGTH', 'JSON_EXTRACT')}`
+        : undefined,
+  ],
+  [
+    // It formats small seconds with an exponent, and -0 with a sign, and then fails to parse them.
+    reasons.tidbBug,
+    ({ call, template, args }) => {
+      if (!template.startsWith('MAKETIME')) return undefined
+      const seconds = numberOf(args[2]!)
+      if (!(seconds >= 0 && seconds < 1e-4)) return undefined
+      const later = withArguments(call, [args[0]!.sql, args[1]!.sql, `${args[2]!.sql} + 1`])
+      return `CAST(REPLACE(CAST(${later} AS TIME(6)), ':01.', ':00.') AS TIME(6))`
+    },
+  ],
+  [
+    // It skips Unicode spaces around a number, also in a binary string.
+    reasons.tidbBug,
+    (call) =>
+      replacing(
+        call,
+        ({ isBinary, kind, wanted, value }) =>
+          isBinary &&
+          kind === 'string' &&
+          wanted !== 'string' &&
+          /[\xa0\u3000]/.test(value) &&
+          literal(value.replace(/[\xa0\u3000]/g, '\ufffd')),
       ),
   ],
-  [reasons.jsonText, (call) => jsonAsText(call).some(({ value }) => /\d|\\u/.test(value))],
   [
-    reasons.jsonText,
-    ({ call, ours, theirs }) => call.sql.includes('AS JSON') && ours === 'DOUBLE' && theirs.endsWith('INTEGER'),
+    // It rounds in the zone of the session, and so fails in, or jumps over, the hour that daylight saving time skips.
+    reasons.tidbBug,
+    (call) =>
+      replacing(
+        call,
+        ({ kind, value, sql }) =>
+          /0[12]:?\d\d:?\d\d\.\d/.test(value) &&
+          (kind === 'time' ? `TIMESTAMP '${value}'` : kind === 'string' ? literal(value) : sql),
+      ),
+    "time_zone = '+00:00'",
   ],
   [
-    reasons.largeJsonInteger,
-    ({ args }) => args.some(({ kind, value }) => kind === 'json' && /^\d{19,20}$/.test(value)),
+    // It keeps the parts of a TIME that the type of the result hides.
+    reasons.tidbBug,
+    ({ call, template, args: [arg] }) => {
+      if (arg!.kind !== 'duration' || !template.startsWith('CAST({any} AS DATE')) return undefined
+      const exact = `CAST(${arg!.sql} AS DATETIME(6))`
+      return template.endsWith('DATE)') ? `DATE(${exact})` : withArguments(call, [`CONCAT(${exact})`])
+    },
   ],
-  [reasons.longDecimal, ({ kind, args }) => kind === 'decimal' && mayExceedDecimal(args)],
   [
-    reasons.longDecimal,
-    ({ call, args }) =>
-      args.some(({ value }, index) => call.args[index]!.sql.includes(' * ') && /\.\d{30}$/.test(value)),
+    // If the text before a point is no date, it takes the fraction for one: `-0.240506` is a day in 2024.
+    reasons.tidbBug,
+    (call) =>
+      replacing(
+        call,
+        ({ value }) => mayConvertToTime(call) && /^"?(-|\d{8}T).*\.(\d{5}|\d+[+-]\d\d:)/.test(value) && "'invalid'",
+      ),
   ],
-  [reasons.quotient, ({ call }) => call.args.some(hasQuotient)],
   [
-    reasons.invalidText,
-    ({ template, ours, theirs }) =>
-      /^(CHAR_LENGTH|MID|REVERSE|RIGHT|SUBSTRING)/.test(template) &&
-      ours === 'error 1105' &&
-      !theirs.startsWith('error'),
+    // The sum of the position and the length overflows.
+    reasons.tidbBug,
+    (call) =>
+      replacing(
+        call,
+        (arg, index) =>
+          call.template.startsWith('MID') &&
+          index === 1 &&
+          numberOf(arg) > 9e18 &&
+          `LEAST(CAST(${arg.sql} AS SIGNED), 1000000)`,
+      ),
   ],
 ]
 
-/** Cases in which TiDB is wrong by any standard. */
-const tidbBugs: readonly Rule[1][] = [
-  // It ignores the path if the document is a scalar.
-  ({ template, args, ours }) => template.startsWith('JSON_LENGTH') && ours === 'NULL' && !/^[[{]/.test(args[0]!.value),
-  // It formats small seconds with an exponent, and -0 with a sign, and then fails to parse them.
-  ({ template, args, theirs }) =>
-    template.startsWith('MAKETIME') && isRejected(theirs) && Math.abs(numberOf(args[2]!)) < 1e-4,
-  // It takes a year of one digit for one after 2000.
-  (call) => convertedTo('time', call).some(({ value }) => /^"?\s*\d\D+\d+\D+\d/.test(value)),
-  // It skips Unicode spaces around a number, also in a binary string.
-  ({ args, ours }) =>
-    args.some(
-      ({ isBinary, wanted, value }) =>
-        isBinary &&
-        wanted !== 'string' &&
-        /^\s*[\xa0\u3000]|[\xa0\u3000]\s*$/.test(value) &&
-        (/\d/.test(value) || isRejected(ours)),
-    ),
-  // It returns infinity.
-  ({ template, ours }) => template.startsWith('DEGREES') && ours === 'error 1690',
-  ({ template, args }) => template.startsWith('RADIANS') && Math.abs(Number(args[0]!.value)) > 5e307,
-  // It rounds in the session's zone, and fails in the hour that daylight saving time skips.
-  ({ args, theirs }) => isRejected(theirs) && args.some(({ value }) => / 02:\d\d:\d\d\.\d*[1-9]/.test(value)),
-  // In the second before that hour, it skips the hour.
-  ({ template, args }) => template.includes('AS DATETIME') && / 01:59:59\.[5-9]/.test(args[0]!.value),
-  // It keeps digits of a TIME that the type of the result hides.
-  ({ template, args, ours, theirs }) =>
-    template.includes('AS DATETIME') &&
-    args[0]!.kind === 'duration' &&
-    Math.abs(Date.parse(`${ours}Z`) - Date.parse(`${theirs}Z`)) <= 500,
-  // It takes a negative factor of an unsigned number for unsigned, and so misses or invents an overflow.
-  ({ template, args, ours }) =>
-    template.includes('} * {') && ours === 'error 1690' && args.some(({ value }) => value.startsWith('-')),
-  // Its logarithm and cotangent are wrong for subnormal numbers.
-  ({ template, args }) =>
-    /^(LN|LOG|COT)/.test(template) &&
-    args.some(({ value }) => Number(value) !== 0 && Math.abs(Number(value)) < 2.3e-308),
-  // The sum of the position and the length overflows.
-  ({ template, args, theirs }) => template.startsWith('MID') && theirs === '' && Number(args[1]!.value) > 9e18,
-  // The date keeps a time of day, which its type hides.
-  ({ template, args, ours, theirs }) =>
-    template === 'CAST({any} AS DATE)' &&
-    args[0]!.kind === 'duration' &&
-    ours === `${theirs.slice(0, 10)} 00:00:00.000000`,
-]
-
-function numberOf({ kind, value }: Argument): number {
-  return Number.parseFloat(kind === 'duration' ? value.replaceAll(':', '') : value)
-}
-
-function hasQuotient({ template, kind, args }: Expression): boolean {
-  return kind === 'decimal' && (template.includes('/') || args.some(hasQuotient))
-}
-
-/** Returns why a call has another result in the store than in TiDB, or `undefined` if that may be a fault of StrataKV. */
-export function explainCall(difference: CallDifference): string | undefined {
-  const { template } = difference.call
-  const wanted = [...template.matchAll(/\{(any|same|int|decimal|real|string|time|duration|json)\}/g)]
-  const args = difference.args.map(({ value, ...type }, index) => ({
-    ...type,
-    wanted: wanted[index]![1]!,
-    value: value ?? 'NULL',
+function callOf({ call, kind, args, isWrite, theirs }: CallDifference): Call {
+  const { template } = call
+  const wanted = wantedKinds(template)
+  const described = args.map((arg, index) => ({
+    ...arg,
+    sql: call.args[index]!.sql,
+    wanted: wanted[index]!,
+    value: arg.value ?? 'NULL',
   }))
-  const call = { ...difference, template, args, ours: difference.ours ?? 'NULL', theirs: difference.theirs ?? 'NULL' }
-  return tidbBugs.some((applies) => applies(call))
-    ? reasons.tidbBug
-    : tikvRules.find(([, applies]) => applies(call))?.[0]
+  return { call, kind, template, args: described, isWrite, theirs: theirs ?? 'NULL' }
 }
 
-/** Returns why a statement may differ in this row, although the call by itself does not. */
-export function explainHiddenDifference(
-  { call: { template }, kind, args }: CallInRow,
-  isStrict: boolean,
-): string | undefined {
-  // The MAX with which a call is evaluated drops the extra digits on both sides.
-  if (kind === 'decimal' && /[*/]/.test(template) && mayExceedDecimal(args)) return reasons.longDecimal
-  // These templates stand for the conversions of an aggregate and of a WHERE clause, which are not quite the same.
-  if (template === '{int} | 0' && args[0]!.kind === 'decimal' && Number(args[0]!.value) >= 2 ** 63)
-    return reasons.unsignedBits
-  if (template === '{decimal} + 0' && mayExceedDecimal([...args, digitsOfAverage])) return reasons.longDecimal
-  const isCondition = /IS TRUE|^NOT| AND /.test(template)
-  if (
-    isStrict &&
-    isCondition &&
-    args.some(({ kind, value }) => kind === 'string' && /^\s*(\0|$)/.test(value ?? 'NULL'))
-  )
-    return reasons.emptyCondition
-  return undefined
+/** Returns the reason of a rule that predicts exactly the result of the store, or `undefined` if none does. */
+export function explainCall(difference: CallDifference): string | undefined {
+  const call = callOf(difference)
+  const ours = difference.ours ?? 'NULL'
+  return valueRules.find(([, predict]) => {
+    const predicted = predict(call)
+    return predicted === (typeof predicted === 'number' ? Number(ours) : ours)
+  })?.[0]
 }
 
-/** Like `explainCall`, for a query of tikv/copr-test, of which only the text is known. */
-export function explainCoprTestDifference(
-  outcomes: { readonly sql: string } & Readonly<Record<'ours' | 'unistore' | 'withoutPushdown', Outcome>>,
-): string | undefined {
-  const { sql, ours, unistore, withoutPushdown } = outcomes
-  if (isSameOutcome(ours, withoutPushdown)) return 'as without pushdown: only unistore differs'
-  const condition = /WHERE(.*)/s.exec(sql)?.[1] ?? ''
-  if (
-    'rows' in ours &&
-    'rows' in unistore &&
-    /\b(DATE|WEEK|WEEKOFYEAR|MONTHNAME)\( `col_(date|time|year)/.test(condition)
-  )
-    return reasons.zeroInDate
-  return undefined
+/** Returns the predictions that need TiDB. One explains the difference if its result in the row is that of the store. */
+export function equivalentsOf(difference: CallDifference): Equivalent[] {
+  const call = callOf(difference)
+  return equivalenceRules.flatMap(([reason, rewrite, setting]) => {
+    const sql = rewrite(call)
+    return sql === undefined ? [] : [{ reason, sql, ...(setting && { setting }) }]
+  })
 }
