@@ -1,3 +1,4 @@
+import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { canLoadRocksdb, RocksdbSkipReporter } from './test/rocksdb-availability.ts'
@@ -45,6 +46,7 @@ export default defineConfig(({ mode }) => ({
   test: {
     include: ['**/*.test.ts'],
     exclude: ['**/node_modules/**', '**/dist/**', '**/target/**'],
+    setupFiles: [fileURLToPath(new URL('test/fixed-seed.ts', import.meta.url))],
     tags: [
       ...tags,
       { name: 'rocksdb', description: 'is skipped where RocksDB does not load', ...(!hasRocksdb && { skip: true }) },

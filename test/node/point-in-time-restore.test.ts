@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 import { keyspaceKey } from '@stratakv/api-v2'
 import { type Change, KeyspaceNotFoundError, type TikvClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
-import { composeTimestamp, physicalMs, randomBelow, seededRandom, systemRandom, type Timestamp } from '@stratakv/core'
+import { composeTimestamp, physicalMs, randomBelow, seededRandom, type Timestamp } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
 import { encodeKey } from '@stratakv/mvcc'
 import { expect, it, onTestFinished } from 'vitest'
@@ -50,7 +50,7 @@ async function contentOf(pd: string): Promise<{ txn: Content; raw: Content }[]> 
 it('restores to random timestamps equal the source, despite splits, merges and kills', {
   timeout: 900_000,
 }, async () => {
-  const seed = systemRandom().uint32()
+  const seed = Number.parseInt(process.env.STRATA_SEED || '1', 10)
   console.log(`seed ${seed}`)
   const random = seededRandom(seed)
   const command = await bundleCli()

@@ -16,7 +16,7 @@ async function checkSeed(seed: number, allowsAsyncCommit: boolean): Promise<void
   expect(faults, `seed ${seed}`).toEqual([])
 }
 
-/** With `STRATA_SEED=1..5000` in the environment these seeds are run instead of a few random ones. */
+/** With `STRATA_SEED=1..5000` in the environment these seeds are run instead of the first few. */
 describe.each([
   { allowsAsyncCommit: true, name: 'with async and one-phase commit' },
   { allowsAsyncCommit: false, name: 'in two phases' },
