@@ -176,6 +176,11 @@ describe('as TiDB, and unlike TiKV', () => {
     expect(await evaluate(expr)).toBe(expected)
   })
 
+  it('fails a strict write for the overflow of an integer, not for the text after it', async () => {
+    const integer = call('CastStringAsInt', bigint, text('99999999999999999999x'))
+    expect(await evaluate(integer, { flags: flags.strictDelete })).toBe('error 1690')
+  })
+
   it('fails a strict write for an empty string as a condition', async () => {
     const request = select({ flags: flags.strictDelete, executors: [where(column(1, string))] })
     const { data } = await runOnPairs(request, [row(100, 1, 1, '')])

@@ -173,10 +173,10 @@ export function intGetter(source: Operand, asUnsigned: boolean, evaluation: Eval
     string(bytes) {
       const text = trimmedText(bytes, source.field)
       const prefix = /^[+-]?\d+/.exec(text)?.[0] ?? ''
-      if (prefix === '' || prefix.length < text.length) evaluation.incorrectValue('INTEGER', text)
       const value = parseDecimal(prefix).value.unscaled
       if (!fitsInt(value, value >= 0n)) evaluation.overflowed(typeName, text, 'INTEGER')
       else if (!fitsInt(value, asUnsigned)) evaluation.warn(wrapped.code, wrapped.message)
+      if (prefix === '' || prefix.length < text.length) evaluation.incorrectValue('INTEGER', text)
       return clamp(value, value >= 0n)
     },
     jsonInt(value) {
