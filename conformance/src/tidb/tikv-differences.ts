@@ -1,3 +1,4 @@
+import { quote } from './column-types.ts'
 import { type Expression, isChoice, type Kind, withArguments } from './random-expression.ts'
 
 // The calls whose results differ between a store and TiDB itself. docs/guides/tidb.md lists them for users.
@@ -57,7 +58,6 @@ export const reasons = {
   invalidClock: 'as in TiKV: HOUR to MICROSECOND of an invalid TIME fail in a strict write',
   timeOverflow: 'as in TiKV: a time that is rounded up to the year 10000 is NULL',
   afterNull: 'as in TiKV: an argument is converted, and can fail, although another one is NULL',
-  nullArgument: 'as in TiKV: a call with a NULL argument is NULL, without a check of the others',
   invalidText: 'as in TiKV: a JSON key must be valid UTF-8',
   rowByRow: 'as in TiDB without vectorized expressions',
   longDecimal: 'a DECIMAL that is too long is cut after it is computed, but TiDB cuts its operands or fails',
@@ -69,10 +69,8 @@ export function wantedKinds(template: string): string[] {
   return template.match(/(?<=\{)(any|same|int|decimal|real|string|time|duration|json)(?=\})/g) ?? []
 }
 
-const isError = (result: string) => result.startsWith('error')
 const isNull = ({ value }: Argument) => value === 'NULL'
 const numberOf = ({ kind, real, value }: Argument) => Number(kind === 'decimal' ? value : (real ?? value))
-const literal = (text: string) => `_utf8mb4 x'${Buffer.from(text).toString('hex')}'`
 
 const mathFunctions: Readonly<Record<string, (x: number, y?: number) => number>> = {
   LN: Math.log,
@@ -157,13 +155,6 @@ function longDecimalResult({ template, kind, args, isWrite }: Call): string | un
 const valueRules: readonly (readonly [reason: string, predict: (call: Call) => string | number | undefined])[] = [
   [reasons.library, mathResult],
   [reasons.longDecimal, longDecimalResult],
-  [
-    reasons.nullArgument,
-    ({ template, args, theirs }) =>
-      /^(WEEK|JSON_(SET|INSERT|REMOVE|EXTRACT))/.test(template) && isError(theirs) && isNull(args[0]!)
-        ? 'NULL'
-        : undefined,
-  ],
   [
     reasons.invalidText,
     ({ template, args: [key] }) =>
@@ -256,7 +247,7 @@ const equivalenceRules: readonly (readonly [
         if (!mayConvertToTime(call) || (kind !== 'string' && kind !== 'json')) return false
         const text = value.replace(/^"|"$/g, '').trim()
         const [, complete] = /^((?:\d+\D+){5}\d+)[^\dZ]$/.exec(text) ?? []
-        if (complete !== undefined) return literal(complete)
+        if (complete !== undefined) return quote(complete)
         return call.theirs === 'error 1105' && /^\d.*\D$/s.test(text) && "'invalid'"
       }),
   ],
@@ -290,29 +281,28 @@ const equivalenceRules: readonly (readonly [
           kind === 'string' &&
           wanted !== 'string' &&
           /[\xa0\u3000]/.test(value) &&
-          literal(value.replace(/[\xa0\u3000]/g, '\ufffd')),
+          quote(value.replace(/[\xa0\u3000]/g, '\ufffd')),
       ),
   ],
   [
-    // It rounds in the zone of the session, and so fails in, or jumps over, the hour that daylight saving time skips.
+    // It rounds in the zone of the session, and so fails in, or jumps over, an hour in which the clocks change.
     reasons.tidbBug,
     (call) =>
       replacing(
         call,
         ({ kind, value, sql }) =>
           /0[12]:?\d\d:?\d\d\.\d/.test(value) &&
-          (kind === 'time' ? `TIMESTAMP '${value}'` : kind === 'string' ? literal(value) : sql),
+          (kind === 'time' ? `TIMESTAMP '${value}'` : kind === 'string' ? quote(value) : sql),
       ),
     "time_zone = '+00:00'",
   ],
   [
-    // It keeps the parts of a TIME that the type of the result hides.
+    // The date keeps a time of day, which its type hides.
     reasons.tidbBug,
-    ({ call, template, args: [arg] }) => {
-      if (arg!.kind !== 'duration' || !template.startsWith('CAST({any} AS DATE')) return undefined
-      const exact = `CAST(${arg!.sql} AS DATETIME(6))`
-      return template.endsWith('DATE)') ? `DATE(${exact})` : withArguments(call, [`CONCAT(${exact})`])
-    },
+    ({ template, args: [arg] }) =>
+      template === 'CAST({any} AS DATE)' && arg!.kind === 'duration'
+        ? `DATE(CAST(${arg!.sql} AS DATETIME(6)))`
+        : undefined,
   ],
   [
     // If the text before a point is no date, it takes the fraction for one: `-0.240506` is a day in 2024.
