@@ -1,3 +1,4 @@
+import { exceededLimit } from '@stratakv/core/internal'
 import { emptyBytes, noTelemetry, type Timestamp } from '@stratakv/core'
 import type { KeyHistory } from '@stratakv/mvcc'
 import { tikvMethods } from '@stratakv/proto'
@@ -21,7 +22,7 @@ export async function wireNode(config: ConfigInput = {}) {
   const store = internalsOf(node.store)
   const { storage } = store
   const commands = createTxnCommands(storage, (error) => {
-    throw error
+    if (exceededLimit(error) === undefined) throw error
   })
   const { signal } = new AbortController()
   const { id, epoch, peers } = store.regions[0]!

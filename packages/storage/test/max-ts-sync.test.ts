@@ -177,10 +177,11 @@ describe('a failed one-phase write', () => {
   it('with an unknown outcome keeps its memory lock, and the store calculates no further commit timestamps', async () => {
     const inner = memoryKv()
     const kv = { ...inner, write: () => Promise.reject(new FileIoError('/db', 'sync', 'EIO')) }
-    const { storage } = storageOn(undefined, {}, { kv })
+    const { storage, clock } = storageOn(undefined, {}, { kv })
     await expect(prewrite(storage, 5n)).rejects.toBeInstanceOf(WriteOutcomeUnknownError)
     // It may turn out, after a restart, to have been committed at 6.
-    expect(() => storage.get({ context, key, version: 6n })).toThrow(KeyIsLockedError)
+    const read = Promise.resolve(storage.get({ context, key, version: 6n }))
+    await expect(clock.settle(read, 1000)).rejects.toThrow(KeyIsLockedError)
     expect(await storage.get({ context, key, version: 5n })).toBeUndefined()
     await expect(prewrite(storage, 7n)).rejects.toBeInstanceOf(MaxTimestampNotSyncedError)
     await lead(storage, 1)

@@ -26,8 +26,10 @@ describe('a one-phase commit that is not applied yet', () => {
     return { ...fixture, kv }
   }
 
-  it('an unapplied one-phase commit blocks a read of its primary key at the maximum timestamp', () => {
-    expect(() => stalled().storage.get({ context, key, version: maxTimestamp })).toThrow(KeyIsLockedError)
+  it('an unapplied one-phase commit blocks a read of its primary key at the maximum timestamp', async () => {
+    const { storage, clock } = stalled()
+    const read = Promise.resolve(storage.get({ context, key, version: maxTimestamp }))
+    await expect(clock.settle(read, 1000)).rejects.toThrow(KeyIsLockedError)
   })
 
   it('an unapplied one-phase commit blocks a replica read at the maximum timestamp', () => {

@@ -37,7 +37,7 @@ export const strictRules = {
     source: 'tikv components/cdc/src/service.rs, validate_kv_api',
   },
   'feed-registration': {
-    text: 'In 6.5, every request of `EventFeed` registers a whole region, and a stream may do that only once',
+    text: 'In 6.5, every change feed request registers a whole region, and a stream may do that only once',
     source: 'tikv components/cdc/src/endpoint.rs, on_register',
   },
   'unknown-call': {

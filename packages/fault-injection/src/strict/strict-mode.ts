@@ -43,7 +43,8 @@ const unknownPaths = new Set([
  * compared with a running TiKV.
  *
  * @example
- * await using node = await StorageNode.open({ modules: [...defaultModules(), strictMode()] })
+ * const modules = [...defaultModules(), strictMode()]
+ * await using node = await StorageNode.open({ modules })
  */
 export function strictMode(): Module<StrictMode> {
   return defineModule({
