@@ -7,7 +7,7 @@ export interface UnreadResponsesOptions {
    * built.
    */
   readonly total: ByteQuota
-  /** Limit for one connection, so that a single slow reader cannot use up the total. */
+  /** Limit for one connection, above which its further requests wait. */
   readonly maxConnectionBytes: number
 }
 
@@ -29,7 +29,7 @@ interface Waiter {
  * Tracks responses that were written to the transport but not yet read by the client. Without a limit, a client that
  * sends many requests and reads nothing would keep all its responses in memory. Above the limit, the connection's unary
  * calls wait before they run, and its streams get backpressure. The response that crosses the limit is still
- * sent, and clients that read their responses are unaffected.
+ * sent, and may by itself exceed the total.
  */
 export class UnreadResponses {
   readonly #totalQuota: ByteQuota

@@ -45,6 +45,9 @@ const pollIntervalMs = 10
  */
 const smallResponseBytes = KiB(64)
 
+/** Results up to this fraction of the quota do not wait for one that exceeds the quota. */
+const mediumResponseFraction = 1 / 32
+
 /**
  * Maximum bytes of values or locks in the response of one write command. The limit is needed because even a small
  * request can repeat a key that has a large value many times.
@@ -132,7 +135,11 @@ export class ResponseMemory {
       charge(key, value, lock) {
         const pairBytes = key.length + value.length + pairOverheadBytes + (lock === undefined ? 0 : lockInfoBytes(lock))
         if (chargedBytes + pairBytes > maxResultBytes) throw responseTooLargeError(maxResultBytes)
-        if (chargedBytes + pairBytes <= smallResponseBytes) quota.acquire(pairBytes)
+        // The largest result leaves half of the quota to others, even if a slow client takes minutes to read it.
+        const fitsReserve =
+          chargedBytes + pairBytes <= quota.limitBytes * mediumResponseFraction &&
+          quota.usedBytes + pairBytes <= maxResultBytes + quota.limitBytes / 2
+        if (fitsReserve || chargedBytes + pairBytes <= smallResponseBytes) quota.acquire(pairBytes)
         else if (!tryGrow(quota, chargedBytes, pairBytes)) throw new QuotaExhaustedError(quota)
         chargedBytes += pairBytes
       },

@@ -50,6 +50,18 @@ describe('the memory of a result', () => {
     expect(quota.usedBytes).toBe(0)
   })
 
+  it('is available to medium reads while the largest result is unread', async () => {
+    const [clock, quota] = [simulatedClock(), new ByteQuota(320 * pairBytes)]
+    const memory = new ResponseMemory(clock, { maxResultBytes: 500 * pairBytes, quota })
+    const read = (count: number) => Promise.resolve(memory.run({ maxExecutionDurationMs: 50 }, readPairs(count)))
+    quota.acquire(500 * pairBytes)
+    expect(await read(10)).toBe(10)
+    await expect(clock.settle(read(11), 1000)).rejects.toThrow(ServerIsBusyError)
+
+    quota.acquire(160 * pairBytes)
+    await expect(clock.settle(read(10), 1000)).rejects.toThrow(ServerIsBusyError)
+  })
+
   it('is waited for until the deadline while responses are unread, except by small reads', async () => {
     const { memory, quota, pass } = open()
     quota.acquire(quota.limitBytes)
