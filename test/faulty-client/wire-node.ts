@@ -1,5 +1,5 @@
-import { exceededLimit } from '@stratakv/core/internal'
 import { emptyBytes, noTelemetry, type Timestamp } from '@stratakv/core'
+import { exceededLimit } from '@stratakv/core/internal'
 import type { KeyHistory } from '@stratakv/mvcc'
 import { tikvMethods } from '@stratakv/proto'
 import { Context } from '@stratakv/proto/kvrpcpb'

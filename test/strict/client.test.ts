@@ -56,6 +56,22 @@ it('scans the last keyspace to its end', async () => {
     expect([...(await collect(reader.scan({}))), ...(await collect(reader.reverseScan({})))]).toHaveLength(2)
 })
 
+it.each([
+  ['one-phase', {}],
+  ['async', { onePhaseCommit: false }],
+  ['two-phase', { onePhaseCommit: false, asyncCommit: false }],
+])('rejects a %s commit whose conflicts may have been collected', async (_, options) => {
+  await using served = await serveStrictNode(1)
+  await using paused = await served.connectTo()
+  const old = await paused.begin(options)
+  await served.client.txn((txn) => txn.delete('k'))
+  await served.node.placementDriver.updateGcSafePoint(await served.client.timestamp())
+
+  await old.put('k', 'lost update')
+  await expect(old.commit()).rejects.toThrow(SnapshotTooOldError)
+  expect(await (await served.client.snapshot()).get('k')).toBeUndefined()
+})
+
 describe('gc', () => {
   it.concurrent('frees old versions, but not those of a live transaction in another keyspace', {
     tags: 'long',

@@ -233,7 +233,7 @@ export interface TikvClient extends AsyncDisposable {
    * TiDB keeps them forever otherwise, so call this about every ten minutes there. StrataKV does the same by itself.
    *
    * It resolves old locks and advances the GC safe point, but not past a service safe point or a live transaction that holds
-   * locks. It takes at least 10 s, so that other clients learn of the safe point first. Stores free the space later, in the
+   * locks. It takes at least 100 s, so that other clients learn of the safe point first. Stores free the space later, in the
    * background. Concurrent and interrupted calls are harmless.
    *
    * @throws GcNotAllowedError if TiDB has used the cluster, PD's errors, and those of `resolveLocksBefore`

@@ -10,7 +10,6 @@ import {
 } from '@stratakv/core'
 import { builtInGcCaller, externalGcMarkerKey, is, tidbGcMarker, tidbServersPrefix } from '@stratakv/core/internal'
 import { CallAbortedError, ClientError } from './errors.ts'
-import { maxSafePointAgeMs } from './txn/safe-point-cache.ts'
 import type { TxnClient } from './txn/txn-client.ts'
 import type { TxnCallOptions } from './txn/txn-env.ts'
 
@@ -45,6 +44,8 @@ export interface GcDeps {
 
 /** TiDB writes this record at its first start, and never deletes it. */
 const tidbSchemaVersionKey = '/tidb/ddl/global_schema_version'
+/** How long client-go trusts a safe point that it cannot refresh (`GcSafePointCacheInterval`). */
+const clientNoticeMs = 100_000
 const abortPollMs = 100
 
 /** See `TikvClient.gc`. The steps and their order are those of TiDB's `store/gcworker/gc_worker.go`. */
@@ -71,7 +72,7 @@ export async function advanceGcSafePoint(
 
   // TiKV serves reads below the safe point, so the clients must learn of it before the stores do.
   await placementDriver.advanceTxnSafePoint(safePoint)
-  for (const until = clock.now() + maxSafePointAgeMs; clock.now() < until; await sleep(clock, abortPollMs)) {
+  for (const until = clock.now() + clientNoticeMs; clock.now() < until; await sleep(clock, abortPollMs)) {
     if (isClosed()) throw new ClosedError('client')
     if (signal?.aborted) throw new CallAbortedError(signal.reason)
   }

@@ -154,6 +154,8 @@ export class Committer {
   async #commitPrimary(scope: CallScope): Promise<{ commitTs: Timestamp; rest: readonly Mutation[] }> {
     const keys = this.#lockingMutations.map(({ key }) => encodeBytes(key))
     const tracker = new UndeterminedTracker(scope)
+    // GC may have removed conflicting versions while a prewrite was delayed.
+    await this.#env.safePoints.check(scope, this.#txn.startTs)
     let commitTs = await fetchTimestamp(this.#env, scope)
     try {
       for (;;) {
@@ -170,6 +172,8 @@ export class Committer {
         // If the start timestamp is below the GC safe point, the store can no longer tell whether an earlier attempt
         // committed.
         if (failure instanceof SnapshotTooOldError) throw failure
+        if (response.error !== undefined && tracker.isUndetermined)
+          await this.#env.safePoints.check(scope, this.#txn.startTs)
         tracker.onResponse()
         if (response.error === undefined) {
           const sent = new Set(positions)

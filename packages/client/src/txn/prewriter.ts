@@ -148,10 +148,13 @@ export class Prewriter {
   }
 
   async #sendBatch(scope: CallScope, batch: Batch): Promise<'split-again' | 'done'> {
-    const { regions } = this.#env
+    const { regions, safePoints } = this.#env
     const tracker = new UndeterminedTracker(scope)
     try {
       while (!this.#hasFailed) {
+        // TiKV accepts a prewrite below the safe point, where GC may have removed the conflicting versions.
+        const checked = safePoints.check(scope, this.#txn.startTs)
+        if (checked !== undefined) await checked
         const isOnePhase = this.#onePhase
         const response = await regions.callRegion(scope, txnCommands.prewrite, batch.region, this.#buildRequest(batch))
         if (response === 'stale-route') {
@@ -168,6 +171,9 @@ export class Prewriter {
           failure instanceof SnapshotTooOldError
         )
           throw failure
+        // Nor does a conflict, if GC may have removed that attempt's commit record.
+        if (response.errors.length > 0 && (tracker.isUndetermined || this.#undetermined.size > 0))
+          await safePoints.check(scope, this.#txn.startTs)
         tracker.onResponse()
         for (const index of batch.indexes) this.#undetermined.delete(index)
         if (response.errors.length === 0) {

@@ -2,8 +2,8 @@ import type { Clock, Instant, MaybePromise, PlacementDriver, Timestamp } from '@
 import { type CallScope, retryPdRequest } from '../call-scope.ts'
 import { SnapshotTooOldError, TimestampUnavailableError } from './errors.ts'
 
-/** How long a fetched safe point is cached, in milliseconds, as in client-go. */
-export const maxSafePointAgeMs = 10_000
+/** How long a fetched safe point is cached, in milliseconds. client-go polls it at the same interval. */
+const maxSafePointAgeMs = 10_000
 
 export interface SafePointCacheDeps {
   readonly placementDriver: PlacementDriver
@@ -11,7 +11,7 @@ export interface SafePointCacheDeps {
 }
 
 /**
- * Checks read timestamps against the safe point, which TiKV stores do not do. The safe point is cached for ten
+ * Checks read and start timestamps against the safe point, which TiKV stores do not do. The safe point is cached for ten
  * seconds. GC waits at least that long between advancing the safe point and deleting versions.
  */
 export class SafePointCache {
