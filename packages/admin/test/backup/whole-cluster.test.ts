@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,6 +7,7 @@ import { WriteTooLargeError } from '@stratakv/client'
 import { composeTimestamp, KiB, MiB, physicalMs, systemClock } from '@stratakv/core'
 import { StorageNode } from '@stratakv/server'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { isStrict } from '../../../../test/strict/environment.ts'
 import { anyPorts } from '../../../server/test/support/test-node.ts'
 import {
   type BackupProgress,
@@ -25,7 +27,10 @@ afterEach(() => rm(root, { recursive: true }))
 
 const at = (name: string) => join(root, name)
 const remote = async (node: StorageNode) => ({ endpoints: [(await node.serve()).pd] })
-const tidbRanges = [{ prefix: 'm' }, { prefix: 't' }]
+const tidbPrefixes = ['m', 't']
+/** TiKV has no consistent backup of raw keys, and no backup of changes. */
+const consistent = !isStrict
+const itWithChanges = it.skipIf(isStrict)
 
 /** Writes `key` as a raw and as a transactional key of a keyspace, which is created if necessary. */
 async function write(node: StorageNode, name: string, key: string, value = 'v'): Promise<void> {
@@ -37,7 +42,7 @@ async function write(node: StorageNode, name: string, key: string, value = 'v'):
 
 async function writeTidb(node: StorageNode, suffix: string): Promise<void> {
   await using client = node.store.createClient()
-  await client.txn((txn) => tidbRanges.map(({ prefix }) => txn.put(prefix + suffix, 'row')))
+  await client.txn((txn) => tidbPrefixes.map((prefix) => txn.put(prefix + suffix, 'row')))
 }
 
 /** All keyspaces, keys and values, one per line. */
@@ -47,7 +52,7 @@ async function dump(node: StorageNode): Promise<string[]> {
     for await (const { key, value } of pairs) lines.push(`${owner} ${Buffer.from(key)} = ${Buffer.from(value)}`)
   }
   await using tidb = node.store.createClient()
-  for (const range of tidbRanges) await add('TiDB', (await tidb.snapshot()).scan(range))
+  for (const start of tidbPrefixes) await add('TiDB', (await tidb.snapshot()).scan({ start, end: `${start}~` }))
   for (const { id, name, state, config } of pdOf(node).keyspaces.all()) {
     lines.push(`${name}: ${state} ${JSON.stringify(config)}`)
     await using client = node.store.createClient({ keyspace: { id, name } })
@@ -67,8 +72,12 @@ describe('a backup of a whole cluster', () => {
     for (const id of [0, 1, 3]) await keyspaces.changeConfig(id, new Map([['team', `${id}`]]))
     await keyspaces.setState(2, 'disabled')
     for (const state of ['disabled', 'archived', 'tombstone'] as const) await keyspaces.setState(3, state)
-    const summary = await backUpCluster(await remote(source), at('full'))
-    expect(summary).toMatchObject({ keyspaces: ['DEFAULT', 'shop', 'closed', 'gone'], omissions: [], isSnapshot: true })
+    const summary = await backUpCluster(await remote(source), at('full'), { consistent })
+    expect(summary).toMatchObject({
+      keyspaces: ['DEFAULT', 'shop', 'closed', 'gone'],
+      omissions: [],
+      isSnapshot: consistent,
+    })
 
     await using target = await openNode(anyPorts)
     await pdOf(target).keyspaces.create({ name: 'other' })
@@ -77,7 +86,7 @@ describe('a backup of a whole cluster', () => {
     expect(await (await target.keyspace('shop')).raw.getKeyTtl('session')).toBeCloseTo(560, -2)
   })
 
-  it('is continued with the keyspaces that are created later', async () => {
+  itWithChanges('is continued with the keyspaces that are created later', async () => {
     await using source = await openNode()
     await backUpCluster(source, at('full'))
     const follower = follow(source, at('live'))
@@ -102,7 +111,7 @@ describe('a backup of a whole cluster', () => {
   it('does not replace the keys of a running TiDB', async () => {
     await using node = await openNode()
     await write(node, 'shop', 'kept')
-    await backUpCluster(node, at('full'))
+    await backUpCluster(node, at('full'), { consistent })
     const good = await dump(node)
     await writeTidb(node, '1')
     const [records, heartbeat] = [node.store.records!, '/topology/tidb/10.0.0.1:4000/ttl']
@@ -119,7 +128,7 @@ describe('a backup of a whole cluster', () => {
     expect(await dump(node)).toEqual(good)
   })
 
-  it('undoes a bad deployment in place, while its follower keeps running', async () => {
+  itWithChanges('undoes a bad deployment in place, while its follower keeps running', async () => {
     await using node = await openNode()
     for (const key of ['changed', 'deleted', 'kept']) await write(node, 'shop', key)
     await writeTidb(node, '1')
@@ -177,7 +186,7 @@ describe('a backup of a whole cluster', () => {
       for (const key of ['scanned', 'logged']) expect(await raw.getKeyTtl(key)).toBeCloseTo(560, -2)
   })
 
-  it('rejects a time of day also after PD’s offset has shrunk', async () => {
+  itWithChanges('rejects a time of day also after PD’s offset has shrunk', async () => {
     await using node = await openNode()
     const offset = vi.spyOn(pdOf(node), 'clockOffsetMs', 'get').mockReturnValue(60_000)
     const follower = follow(node, at('live'))
@@ -199,7 +208,7 @@ describe('a backup of a whole cluster', () => {
     expect(await target.raw.getKeyTtl('session')).toBeCloseTo(560, -2)
   })
 
-  it('does not return to the time of an interrupted restore that another one has superseded', async () => {
+  itWithChanges('does not return to the time of an interrupted restore that another one has superseded', async () => {
     await using node = await openNode({ ...anyPorts })
     await write(node, 'shop', 'key', 'old')
     await backUpCluster(node, at('other'))
@@ -229,7 +238,7 @@ describe('a backup of a whole cluster', () => {
   it('restores one keyspace beside the original', async () => {
     await using node = await openNode()
     for (const name of ['DEFAULT', 'shop']) await write(node, name, name)
-    await backUpCluster(node, at('full'))
+    await backUpCluster(node, at('full'), { consistent })
     const before = await dump(node)
     const summary = await restoreCluster(node, at('full'), { keyspace: 'shop', into: 'copy' })
     expect(summary!.omissions).toEqual(['all keyspaces other than shop', "TiDB's keys"])
@@ -290,6 +299,8 @@ describe('whatever a cluster accepts', () => {
     }
   }
 
-  it('can be restored, up to the last byte of a Raft entry', { tags: 'long' }, () => expectRestorable(KiB(128)))
-  it('can be restored with the default limits', { tags: 'long' }, () => expectRestorable(MiB(8)))
+  itWithChanges('can be restored, up to the last byte of a Raft entry', { tags: 'long' }, () =>
+    expectRestorable(KiB(128)),
+  )
+  itWithChanges('can be restored with the default limits', { tags: 'long' }, () => expectRestorable(MiB(8)))
 })
