@@ -240,6 +240,7 @@ const subjects: Record<string, Subject> = {
       versions: method([bytes, options()]),
       timestamp: method([options()]),
       resolveLocksBefore: method([timestamp, optional(range), options({ pageSize: count })]),
+      gc: method([options({ keepSeconds: count })]),
     },
     open: ({ client, pd }, closes) => (closes ? connect({ pd: [pd] }) : client),
   },
@@ -317,6 +318,8 @@ async function checkSubject({ methods, open }: Subject, numRuns: number): Promis
   const { pd } = await node.serve()
   await using client = await connect({ pd: [pd], keyspace: 'DEFAULT' })
   const fixture = { node, client, pd }
+  // A GC call that advances the safe point takes 100 s.
+  await node.placementDriver.updateServiceSafePoint('test', 0n, 3600)
   await verifyAndReset(node, { raw: new Map(), txn: new Map() })
   const keys = new Set(methodsOf(await open(fixture, false)))
   expect(keys, 'every public method needs an entry in this test').toEqual(new Set(Reflect.ownKeys(methods)))
@@ -509,7 +512,7 @@ describe('with an arbitrary composition, a node works or throws a typed error', 
     await using node = await StorageNode.open({ config, modules: [{ name: 'custom', setup: (context) => context }] })
     const methods = methodsOf(node.module<ModuleContext>('custom'))
     expect(new Set(methods)).toEqual(
-      new Set([...Object.keys(contextMethods), 'pdLeader', 'pdRecords', 'enforceAccess']),
+      new Set([...Object.keys(contextMethods), 'pdLeader', 'pdRecords', 'enforceAccess', 'disableExtensions']),
     )
   })
 })
