@@ -36,7 +36,7 @@ export const exportCategories = {
     Snapshots: 'txn/snapshot* SnapshotAtOptions',
     'Raw API': 'raw-*',
     'Change feeds': 'Changes changes/*',
-    'Import and maintenance': 'txn/importer.ts txn/key-versions.ts txn/scan-and-resolve-locks.ts',
+    'Import and maintenance': 'txn/importer.ts txn/key-versions.ts txn/scan-and-resolve-locks.ts gc.ts',
     Tuning: `TxnClientOptions RawClientOptions batch-transport.ts region-cache.ts
       txn/background-tasks.ts txn/lock-resolver.ts txn/mem-buffer.ts`,
     Errors: 'backoff-config.ts *errors.ts',
@@ -74,7 +74,11 @@ export const exportCategories = {
     'Test runner': 'test-api.ts',
   },
   dashboard: { Module: 'dashboard *' },
-  'fault-injection': { Module: 'faultInjection Faults *', Rules: 'FaultRule fault-rule.ts' },
+  'fault-injection': {
+    Module: 'faultInjection Faults *',
+    Rules: 'FaultRule fault-rule.ts',
+    'Strict mode': 'strictMode strict/*',
+  },
   'file-io': { 'File system': 'createNodeFileSystem' },
   'file-io-native': { 'File system': 'openNativeFileSystem *' },
   'flow-control': {
