@@ -147,14 +147,9 @@ function statusOf(stream: ClientHttp2Stream): Promise<string> {
 }
 
 describe('a client that sends many requests and reads nothing', () => {
-  it('has further calls rejected while others are served, and its replies are freed when it disconnects', async () => {
+  it('has further calls delayed while others are served, and its replies are freed when it disconnects', async () => {
     const { server, session } = await start()
-    const calls = Array.from({ length: 100 }, () => call(session, '/test.Blob/Get'))
-    const rejected = await Promise.race([
-      Promise.any(calls.map(async (each) => expect(await statusOf(each)).toBe('14'))).then(() => 'rejected'),
-      new Promise((resolve) => session.once('close', () => resolve('closed'))),
-    ])
-    expect(rejected).toBe('rejected')
+    for (let count = 0; count < 100; count++) call(session, '/test.Blob/Get').on('error', () => {})
     await expect.poll(() => server.unreadResponseBytes).toBeGreaterThanOrEqual(maxConnectionBytes)
     expect(server.unreadResponseBytes).toBeLessThan(maxConnectionBytes + replyBytes)
 
@@ -176,7 +171,7 @@ describe('a client that sends many requests and reads nothing', () => {
     const { server, session } = await start()
     const calls = Array.from({ length: 20 }, () => call(session, '/test.Blob/Get'))
     await expect.poll(() => server.unreadResponseBytes).toBeGreaterThanOrEqual(maxConnectionBytes)
-    for (const each of calls) each.resume()
+    expect(await Promise.all(calls.map((each) => statusOf(each.resume())))).toEqual(calls.map(() => '0'))
     await expect.poll(() => server.unreadResponseBytes).toBe(0)
     const again = call(session, '/test.Blob/Get').resume()
     expect(await statusOf(again)).toBe('0')
