@@ -5,7 +5,9 @@ import { examplesIn } from './markdown-examples.ts'
 
 const root = join(import.meta.dirname, '..')
 const read = (...path: string[]) => readFileSync(join(root, ...path), 'utf8')
-const guide = read('docs/guides/compose.md')
+const guide = ['compose', 'parts', 'modules', 'interceptors', 'schedulers']
+  .map((name) => read('docs/guides', `${name}.md`))
+  .join('')
 const unwrap = (code: string) => code.replaceAll(/\*\/|^ *(\/\/|\*(?!\/))|,(?=\s*[)}\]])|[\s;]/gm, '')
 
 describe.each(['sqlite-cluster', 'prefer-zone', 'tenant-rate-limit', 'audit-log'])('the example %s', (name) => {
@@ -16,12 +18,12 @@ describe.each(['sqlite-cluster', 'prefer-zone', 'tenant-rate-limit', 'audit-log'
     expect(text.join('').trimEnd().split('\n').length).toBeLessThanOrEqual(40)
   })
 
-  it('is shown in the compose guide, with only its lines wrapped differently', () => {
+  it('is shown in a guide, with only its lines wrapped differently', () => {
     expect(examplesIn(guide).map(unwrap)).toContain(unwrap(read(sources, `${name}.ts`)))
   })
 })
 
-it('the compose guide lists every part and interceptor', () => {
+it('the guides list every part and interceptor', () => {
   const members = (file: string, type: string) => {
     const [body] = new RegExp(`^export interface ${type} [^]*?^\\}`, 'm').exec(read('packages/server/src', file))!
     return [...body.matchAll(/^ {2}readonly (\w+)\?:/gm)].map(([, name]) => name)

@@ -19,7 +19,7 @@ const searches = {
   ttl: 'guides/ttl.html',
   watch: 'guides/changes.html',
   backup: 'guides/backup.html',
-  plugin: 'guides/compose.html',
+  plugin: 'guides/plugins.html',
   transaction: 'guides/transactions.html',
   'flow control': 'concepts/flow-control.html',
   createMemoryRaftLog: 'api/functions/_stratakv_memory.createMemoryRaftLog.html',

@@ -77,7 +77,16 @@ const howToGuides = {
     'api-v2-migration',
     'scale',
   ],
-  'Extend a node': ['compose'],
+  'Extend a node': [
+    'compose',
+    'parts',
+    'modules',
+    'commands',
+    'interceptors',
+    'schedulers',
+    'extend-a-database',
+    'plugins',
+  ],
 }
 const concepts = [
   'flow-control',
