@@ -13,7 +13,7 @@ export {
 } from './copy-raft-logs.ts'
 export type { FormatVersion } from './format/file-header.ts'
 export type { LogQueue } from './format/file-name.ts'
-export type { RaftEngineListener } from './listener.ts'
+export type { LogTruncation, RaftEngineListener } from './listener.ts'
 export type { RaftEngineOptions, RecoveryMode } from './options.ts'
 export { openRaftEngine, type RaftEngine, type RaftEngineDeps, type RaftEngineStats } from './raft-engine.ts'
 export { RaftEngineError } from './raft-engine-error.ts'

@@ -1,6 +1,7 @@
 import { type FileLock, type FileSystem, RaftLogCorruptionError } from '@stratakv/core'
 import { parentDirectory } from '@stratakv/core/internal'
 import { type LogQueue, parseFileName } from './format/file-name.ts'
+import type { LogTruncation } from './listener.ts'
 import type { RecoveryMode, SanitizedOptions } from './options.ts'
 
 /** A log file found in a directory listing. */
@@ -37,7 +38,11 @@ export async function lockDirectories(fileSystem: FileSystem, options: Sanitized
 }
 
 /** @throws RaftLogCorruptionError if a file is missing or duplicated */
-export async function listLogFiles(fileSystem: FileSystem, options: SanitizedOptions): Promise<LogDirectoryContents> {
+export async function listLogFiles(
+  fileSystem: FileSystem,
+  options: SanitizedOptions,
+  report: (truncation: LogTruncation) => void,
+): Promise<LogDirectoryContents> {
   const found: Record<LogQueue | 'reserved', LogFileInfo[]> = { append: [], rewrite: [], reserved: [] }
   for (const directory of logDirectories(options)) {
     for (const { name, kind } of await fileSystem.list(directory)) {
@@ -46,11 +51,16 @@ export async function listLogFiles(fileSystem: FileSystem, options: SanitizedOpt
     }
   }
   for (const files of Object.values(found)) files.sort((left, right) => left.seq - right.seq)
-  return {
-    append: filesAfterLastGap(found.append, options.recoveryMode),
-    rewrite: filesAfterLastGap(found.rewrite, options.recoveryMode),
-    reserved: found.reserved,
+
+  for (const files of [found.append, found.rewrite]) {
+    const ignoredCount = files.length - filesAfterLastGap(files, options.recoveryMode).length
+    for (const { path } of files.splice(0, ignoredCount)) {
+      const lengthBytes = (await fileSystem.stat(path))!.sizeBytes
+      const detail = 'the file is ignored, because a later file is missing or duplicated'
+      report({ kind: 'corruption', path, offset: 0, lengthBytes, detail, backupPath: path })
+    }
   }
+  return found
 }
 
 function logDirectories({ directory, spillDirectory }: SanitizedOptions): string[] {

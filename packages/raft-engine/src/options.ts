@@ -8,9 +8,12 @@ import { RaftEngineError } from './raft-engine-error.ts'
  *
  * - `absolute-consistency`: fail on any corruption, including the unused preallocated space that remains at the end of
  *   a file after a crash.
- * - `tolerate-tail-corruption`: truncate a torn tail in the last file of each queue, and fail on any other corruption.
- * - `tolerate-any-corruption`: truncate every file at its first corruption. Entries in the middle of the log may be
- *   lost.
+ * - `tolerate-tail-corruption`: truncate the torn tail that a crash can leave, and fail on damage to data that is known
+ *   to have been synced: because the log was closed, or because it was written to after the sync.
+ * - `tolerate-any-corruption`: truncate every file at its first corruption, and keep the original as `NAME.bak`.
+ *   Synced entries are lost, so a Raft replica must not rejoin its group afterwards.
+ *
+ * Every truncation is reported to {@link RaftEngineListener.onTruncated}.
  */
 export type RecoveryMode = 'absolute-consistency' | 'tolerate-tail-corruption' | 'tolerate-any-corruption'
 

@@ -60,6 +60,10 @@ export class PendingLogRanges {
     }
   }
 
+  has(regionId: RegionId): boolean {
+    return this.#pending.has(regionId)
+  }
+
   range(regionId: RegionId): LogRange | undefined {
     return this.#pending.has(regionId) ? this.#pending.get(regionId) : this.#current(regionId)
   }

@@ -1,7 +1,8 @@
-import { type Clock, type File, type FileSystem, MiB } from '@stratakv/core'
+import { type Checksum, type Clock, emptyBytes, type File, type FileSystem, MiB, NoSpaceError } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import { decodeFileHeader, encodeFileHeader, type FileHeader } from './format/file-header.ts'
 import { type LogQueue, logFileName } from './format/file-name.ts'
+import { SyncMarkers, syncMarkerBytes } from './format/sync-marker.ts'
 import type { RaftEngineListener } from './listener.ts'
 import type { FileTable, LogFile } from './log-file.ts'
 import type { RaftEngineMetrics } from './metrics.ts'
@@ -15,6 +16,7 @@ const maxAllocateBytes = MiB(2)
 export interface PipeLogDeps {
   readonly fileSystem: FileSystem
   readonly clock: Clock
+  readonly checksum: Checksum
   readonly files: FileTable
   readonly metrics: RaftEngineMetrics
   readonly listeners: readonly RaftEngineListener[]
@@ -39,6 +41,9 @@ export class PipeLog {
   /** Offset up to which the active file's disk space is known to be allocated. */
   #allocatedBytes: number
   #unsyncedBytes = 0
+  /** False if batches have been appended since the last sync marker. */
+  #isEndMarked = true
+  readonly #markers: SyncMarkers
 
   /**
    * Takes ownership of `files`, the queue's existing files, oldest first. If there are none, {@link PipeLog.start}
@@ -49,6 +54,7 @@ export class PipeLog {
     this.#deps = deps
     this.#options = options
     this.#files = [...files]
+    this.#markers = new SyncMarkers(deps.checksum)
     this.#allocatedBytes = files.at(-1)?.endOffset ?? 0
     for (const { seq } of files) this.#notify((listener) => listener.onFileOpened?.(queue, seq))
   }
@@ -103,7 +109,8 @@ export class PipeLog {
   }
 
   /**
-   * Appends whole batches. On error, either the file is rolled back or the engine is poisoned.
+   * Appends whole batches, after a sync marker if they are the first since a sync. On error, either the file is rolled
+   * back or the engine is poisoned.
    * @param bytes batches whose checksums include the active file's signature; must not be modified until the promise
    * settles
    */
@@ -116,18 +123,24 @@ export class PipeLog {
     // Combine write and sync only if nothing else is unsynced. Then a failure affects only these bytes, which can be
     // rolled back.
     const isSyncedWrite = wantsSync && this.#unsyncedBytes === 0
+    const needsMarker = this.isSynced && offset > file.header.lengthBytes
+    const chunks = needsMarker ? [this.#markers.encode(offset, file.signature), bytes] : [bytes]
+    const lengthBytes = bytes.length + (needsMarker ? syncMarkerBytes : 0)
+
     try {
-      await this.#allocate(file, offset + bytes.length)
-      await file.handle.writeAt([bytes], offset, ...(isSyncedWrite ? (['data'] as const) : []))
+      await this.#allocate(file, offset + lengthBytes)
+      await file.handle.writeAt(chunks, offset, ...(isSyncedWrite ? (['data'] as const) : []))
     } catch (error) {
       await this.#rollback(file, offset, error)
       throw error
     }
-    file.endOffset = offset + bytes.length
+
+    file.endOffset = offset + lengthBytes
     this.#allocatedBytes = Math.max(this.#allocatedBytes, file.endOffset)
-    if (!isSyncedWrite) this.#unsyncedBytes += bytes.length
+    this.#isEndMarked = bytes.length === 0
+    if (!isSyncedWrite) this.#unsyncedBytes += lengthBytes
     if (isSyncedWrite) this.#deps.metrics.observeSync(this.#deps.clock.now() - started)
-    this.#notify((listener) => listener.onAppended?.(this.queue, file.seq, bytes.length))
+    this.#notify((listener) => listener.onAppended?.(this.queue, file.seq, lengthBytes))
     if (wantsSync && !isSyncedWrite) await this.sync()
   }
 
@@ -142,6 +155,18 @@ export class PipeLog {
     }
     this.#unsyncedBytes = 0
     this.#deps.metrics.observeSync(this.#deps.clock.now() - started)
+  }
+
+  /** Like `sync`, and records that with a sync marker at once. For a queue whose next write may be far off. */
+  async syncAndMark(): Promise<void> {
+    await this.sync()
+    if (this.#isEndMarked) return
+    try {
+      await this.append(emptyBytes, true)
+    } catch (error) {
+      // The caller is about to free space, which matters more.
+      if (!(error instanceof NoSpaceError)) throw error
+    }
   }
 
   /**

@@ -2,7 +2,7 @@ import { CodedError } from '@stratakv/core'
 
 /** An error that is specific to Raft Engine or its tools. Those that any `RaftLogEngine` can throw are in `@stratakv/core`. */
 export class RaftEngineError extends CodedError<
-  /** A caller tried to store a value under the key reserved for atomic group markers. */
+  /** A caller has used a key that the engine reserves for itself. */
   | 'RAFT_ENGINE_RESERVED_KEY'
   /** The target is neither empty nor an unfinished copy. It was not modified. */
   | 'RAFT_LOG_NOT_EMPTY'

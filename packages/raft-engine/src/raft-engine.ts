@@ -5,6 +5,7 @@ import {
   type Compressor,
   type FileLock,
   type FileSystem,
+  InvalidArgumentError,
   isPromise,
   type LogIndex,
   type MaybePromise,
@@ -30,10 +31,11 @@ import {
 import { createChecksum, createCompressor, createKernels } from '@stratakv/wasm'
 import { BlockCache } from './block-cache.ts'
 import { BlockReader } from './block-reader.ts'
+import { readCloseRecord, writeCloseRecord } from './close-record.ts'
 import { EntryReader } from './entry-reader.ts'
 import { BatchReader } from './format/batch-reader.ts'
 import { LogBatchWriter } from './format/batch-writer.ts'
-import { type RaftEngineListener, raftEngineListenerCheck } from './listener.ts'
+import { type LogTruncation, type RaftEngineListener, raftEngineListenerCheck } from './listener.ts'
 import { LiveCounts } from './live-counts.ts'
 import { listLogFiles, lockDirectories } from './log-directory.ts'
 import { FileTable } from './log-file.ts'
@@ -47,6 +49,7 @@ import { recoverQueue } from './recovery.ts'
 import { RecycledFiles, removeDurably } from './recycled-files.ts'
 import { LogReplayer } from './replay.ts'
 import { Rewriter } from './rewriter.ts'
+import { TailAppend } from './tail-append.ts'
 import { verifyCodecs } from './verify-codecs.ts'
 import { WriteQueue } from './write-queue.ts'
 
@@ -64,9 +67,23 @@ export interface RaftEngineDeps {
   readonly listeners?: readonly RaftEngineListener[]
 }
 
-/** A {@link RaftLogEngine} that also exposes statistics. */
+/** A {@link RaftLogEngine} that also has statistics, and can serve as a plain write-ahead log. */
 export interface RaftEngine extends RaftLogEngine {
   readonly stats: RaftEngineStats
+  /**
+   * Atomically adds entries to the end of a region's log, and resolves to the index of the first. Concurrent calls get
+   * their indexes in call order and share a sync. (An `append` change of `write` names its index instead, and replaces
+   * the entries from there on, as Raft needs.)
+   *
+   * Indexes start at 1. They continue after all entries have been compacted, because the next one is stored under the
+   * region's key `raft-engine/next-index`. Only `clean` resets them.
+   *
+   * @param entries at least one; they are copied
+   * @param options default: `{ sync: true }`
+   * @throws RaftLogError with `RAFT_LOG_BATCH_TOO_LARGE` or `RAFT_LOG_POISONED`
+   * @throws NoSpaceError, FileIoError; a failed call uses up no index
+   */
+  append(regionId: RegionId, entries: readonly Uint8Array[], options?: RaftLogWriteOptions): Promise<LogIndex>
 }
 
 /** Counts of an engine's files and live entries. */
@@ -99,7 +116,20 @@ const changesCheck = is.arrayOf(raftLogChangeCheck)
 /**
  * Opens the log in `options.directory` and recovers it. The directory must not be in use by another engine.
  * @throws InvalidArgumentError if a custom checksum or compressor fails the known-answer test
- * @throws RAFT_ENGINE_OPTION, RaftLogCorruptionError, FileLockedError, NoSpaceError, FileIoError
+ * @throws RaftLogCorruptionError if synced data is damaged or missing; see {@link RecoveryMode}
+ * @throws RAFT_ENGINE_OPTION, FileLockedError, NoSpaceError, FileIoError
+ * @example
+ * ```ts
+ * import { systemClock } from '@stratakv/core'
+ * import { createNodeFileSystem } from '@stratakv/file-io'
+ * import { openRaftEngine } from '@stratakv/raft-engine'
+ *
+ * const deps = { fileSystem: createNodeFileSystem(), clock: systemClock() }
+ * const log = await openRaftEngine(deps, { directory: 'outbox' })
+ * const index = await log.append(1, [new TextEncoder().encode('order paid')])
+ * console.log(index, new TextDecoder().decode(await log.entry(1, index)))
+ * await log.close()
+ * ```
  */
 export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOptions): Promise<RaftEngine> {
   checkArgument('deps', deps, raftEngineDepsCheck)
@@ -118,11 +148,15 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
   const locks = await lockDirectories(fileSystem, sanitized)
   const pipes: PipeLog[] = []
   try {
-    const listing = await listLogFiles(fileSystem, sanitized)
+    const report = (truncation: LogTruncation): void => {
+      for (const listener of listeners) listener.onTruncated?.(truncation)
+    }
+    const listing = await listLogFiles(fileSystem, sanitized, report)
+    const closeRecord = await readCloseRecord({ fileSystem, checksum }, sanitized.directory)
     const replayer = new LogReplayer(regions, new MemTables(counts), new BatchReader(checksum))
-    const recoveryDeps = { fileSystem, checksum, files, replayer: replayer }
+    const recoveryDeps = { fileSystem, checksum, files, replayer, closeRecord, report }
     const recycled = sanitized.enableLogRecycle ? new RecycledFiles(fileSystem, sanitized, metrics) : undefined
-    const pipeDeps: PipeLogDeps = { fileSystem, clock, files, metrics, listeners, poison, recycled }
+    const pipeDeps: PipeLogDeps = { fileSystem, clock, checksum, files, metrics, listeners, poison, recycled }
     const openQueue = async (queue: 'append' | 'rewrite'): Promise<PipeLog> => {
       const recovered = await recoverQueue(queue, listing[queue], recoveryDeps, sanitized)
       const pipe = new PipeLog(queue, pipeDeps, sanitized, recovered)
@@ -204,6 +238,11 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
       entryReader: new EntryReader(files, blocks),
       poison,
       locks,
+      recordClose: () =>
+        writeCloseRecord({ fileSystem, checksum }, sanitized.directory, {
+          append: append.active,
+          rewrite: rewrite.active,
+        }),
     })
   } catch (error) {
     for (const pipe of pipes) await pipe.close().catch(() => {})
@@ -230,6 +269,7 @@ interface Components {
   readonly entryReader: EntryReader
   readonly poison: Poison
   readonly locks: readonly FileLock[]
+  readonly recordClose: () => Promise<void>
 }
 
 const purgeOptionsCheck = is.options<{ readonly isSpaceShort?: boolean }>({ isSpaceShort: is.boolean })
@@ -253,6 +293,22 @@ class RaftEngineImpl implements RaftEngine {
     const { sync } = options
     if (this.#closing !== undefined) return Promise.reject(closedError())
     return this.#components.writeQueue.write(changes, sync)
+  }
+
+  async append(
+    regionId: RegionId,
+    entries: readonly Uint8Array[],
+    options: RaftLogWriteOptions = { sync: true },
+  ): Promise<LogIndex> {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkArgument('entries', entries, is.byteArrays)
+    checkArgument('options', options, raftLogWriteOptionsCheck)
+    if (entries.length === 0) throw new InvalidArgumentError('entries', 'must not be empty')
+    this.#checkOpen()
+
+    const append = new TailAppend(regionId, entries)
+    await this.#components.writeQueue.write(append.changes, options.sync, append)
+    return append.firstIndex
   }
 
   async sync(): Promise<void> {
@@ -369,13 +425,15 @@ class RaftEngineImpl implements RaftEngine {
   }
 
   async #close(): Promise<void> {
-    const { writeQueue, purger, append, rewrite, recycled, cache, poison, locks } = this.#components
+    const { writeQueue, purger, append, rewrite, recycled, cache, poison, locks, recordClose } = this.#components
     await writeQueue.waitForIdle()
     await purger.waitForIdle()
     try {
       await append.close()
       await rewrite.close()
-      if (!poison.isSet) await recycled?.close()
+      if (poison.isSet) return
+      await recycled?.close()
+      await recordClose()
     } finally {
       cache.clear()
       for (const lock of locks) await lock.release()

@@ -1,10 +1,15 @@
-import { type Checksum, type File, type FileSystem, RaftLogCorruptionError } from '@stratakv/core'
+import { type Checksum, type File, type FileSystem, NoSpaceError, RaftLogCorruptionError } from '@stratakv/core'
 import { type BatchScan, scanBatches } from './batch-scan.ts'
+import { type CloseRecord, closeRecordPath, describeMissingEnd, wasClosedAfter } from './close-record.ts'
+import { type DamagedTail, examineDamage } from './damaged-tail.ts'
+import { copyFileRange, unusedBackupPath } from './file-backup.ts'
 import { decodeFileHeader, encodeFileHeader, type FileHeader, maxFileHeaderBytes } from './format/file-header.ts'
 import type { LogQueue } from './format/file-name.ts'
+import type { LogTruncation } from './listener.ts'
 import type { LogFileInfo } from './log-directory.ts'
 import type { FileTable, LogFile } from './log-file.ts'
 import type { SanitizedOptions } from './options.ts'
+import { removeDurably } from './recycled-files.ts'
 import type { LogReplayer } from './replay.ts'
 
 // The memtables are never saved. Opening a log rebuilds them from the files:
@@ -12,18 +17,22 @@ import type { LogReplayer } from './replay.ts'
 // 1. Scan the batches of each file. Their footers describe the items, so the entries need not be decoded.
 // 2. Replay the batches in order (`LogReplayer`), each queue into its own memtables, the rewrite queue first. Deletions
 //    and overwrites in the append queue also apply to the rewritten data. An incomplete atomic group is ignored.
-// 3. At a file's first invalid batch, truncate the file if the recovery mode allows it, and otherwise fail.
+// 3. At a file's first invalid batch, fail unless the recovery mode tolerates it. Otherwise back up the rest of the
+//    file, report it and truncate it.
 // 4. Sync the last file of each queue, so that a power failure cannot take back what has been recovered.
 // 5. Merge the two sets of memtables. The append queue wins, because the rewrite queue has only copies of older data.
 //
 // A file is synced before its successor is created, so a crash can tear only the last file of a queue. Only there are
-// the checksums of the entries verified too, and only there does `tolerate-tail-corruption` accept damage.
+// the checksums of the entries verified too. Damage there is a torn tail, unless the close record or a later sync
+// marker shows that it was synced.
 
 export interface RecoveryDeps {
   readonly fileSystem: FileSystem
   readonly checksum: Checksum
   readonly files: FileTable
   readonly replayer: LogReplayer
+  readonly closeRecord: CloseRecord | undefined
+  readonly report: (truncation: LogTruncation) => void
 }
 
 /** A file that has been read ahead and is waiting to be replayed. */
@@ -44,6 +53,8 @@ export async function recoverQueue(
   deps: RecoveryDeps,
   options: SanitizedOptions,
 ): Promise<LogFile[]> {
+  await checkQueueEnd(queue, fileInfos.at(-1), deps, options)
+
   const recovered: LogFile[] = []
   const prefetched: Promise<OpenedFile>[] = []
   let nextIndex = 0
@@ -74,10 +85,29 @@ export async function recoverQueue(
   }
 }
 
+/** Fails if the queue is shorter than when it was closed, unless the recovery mode tolerates that. */
+async function checkQueueEnd(
+  queue: LogQueue,
+  last: LogFileInfo | undefined,
+  deps: RecoveryDeps,
+  options: SanitizedOptions,
+): Promise<void> {
+  const { fileSystem, closeRecord, report } = deps
+  if (closeRecord === undefined) return
+  const endOffset = last === undefined ? 0 : (await fileSystem.stat(last.path))!.sizeBytes
+  if (!wasClosedAfter(closeRecord, queue, { seq: last?.seq ?? 0, endOffset })) return
+
+  const path = last?.path ?? options.directory
+  const detail = describeMissingEnd(closeRecord, queue)
+  if (options.recoveryMode !== 'tolerate-any-corruption') throw lostDataError(path, last && endOffset, detail)
+  report({ kind: 'corruption', path, offset: endOffset, lengthBytes: 0, detail, backupPath: undefined })
+  await removeCloseRecord(fileSystem, options)
+}
+
 async function openFile(
   { path }: LogFileInfo,
   isLast: boolean,
-  { fileSystem, checksum }: RecoveryDeps,
+  { fileSystem, checksum, report }: RecoveryDeps,
   options: SanitizedOptions,
 ): Promise<OpenedFile> {
   const mode = options.recoveryMode
@@ -94,6 +124,8 @@ async function openFile(
       if (!mayBeNew || mode === 'absolute-consistency' || (!isLast && mode !== 'tolerate-any-corruption')) {
         throw new RaftLogCorruptionError(path, 0, header.detail)
       }
+      const kind = isLast ? 'torn-tail' : 'corruption'
+      report({ kind, path, offset: 0, lengthBytes: sizeBytes, detail: header.detail, backupPath: undefined })
       return { handle, header: await reinitializeFile(handle, options), scan: undefined }
     }
     const scan = await scanBatches(handle, header, {
@@ -122,9 +154,10 @@ async function recoverFile(
   { seq, directory, path }: LogFileInfo,
   { handle, header, scan }: OpenedFile,
   isLast: boolean,
-  { files, replayer }: RecoveryDeps,
-  { recoveryMode }: SanitizedOptions,
+  deps: RecoveryDeps,
+  options: SanitizedOptions,
 ): Promise<LogFile> {
+  const { files, replayer } = deps
   const file = files.add({ queue, seq, directory, path, handle, header, endOffset: header.lengthBytes })
   try {
     let corruption = scan?.error
@@ -136,20 +169,71 @@ async function recoverFile(
       }
       file.endOffset = batch.offset + batch.header.totalBytes
     }
-    if (corruption === undefined) {
-      // After a process crash, the last writes may exist only in the page cache. Sync them, because callers treat all
-      // recovered data as durable.
-      if (isLast) await handle.sync('all')
-      return file
-    }
-    const isTolerated =
-      recoveryMode === 'tolerate-any-corruption' || (isLast && recoveryMode === 'tolerate-tail-corruption')
-    if (!isTolerated) throw new RaftLogCorruptionError(path, corruption.offset, corruption.detail)
-    await handle.truncate(file.endOffset)
-    await handle.sync('all')
+
+    if (corruption !== undefined) await truncateFile(file, corruption.detail, isLast, deps, options)
+    // After a process crash, the last writes may exist only in the page cache. Sync them, because callers treat all
+    // recovered data as durable.
+    if (isLast || corruption !== undefined) await handle.sync('all')
     return file
   } catch (error) {
     await handle.close()
     throw error
   }
+}
+
+/** Drops what follows the file's last valid batch. @throws RaftLogCorruptionError unless the recovery mode allows it */
+async function truncateFile(
+  file: LogFile,
+  detail: string,
+  isLast: boolean,
+  deps: RecoveryDeps,
+  options: SanitizedOptions,
+): Promise<void> {
+  const { fileSystem, checksum, closeRecord, report } = deps
+  const { path, handle, endOffset: offset } = file
+  if (options.recoveryMode === 'absolute-consistency') throw new RaftLogCorruptionError(path, offset, detail)
+  const mayBeTorn = isLast && !wasClosedAfter(closeRecord, file.queue, file)
+  const tail: DamagedTail = mayBeTorn
+    ? await examineDamage(handle, offset, file.signature, checksum)
+    : { wasSynced: true }
+  const sizeBytes = await handle.sizeBytes()
+  const cut = { path, offset, lengthBytes: sizeBytes - offset, detail }
+
+  if (tail.wasSynced) {
+    if (options.recoveryMode !== 'tolerate-any-corruption') throw lostDataError(path, offset, detail)
+    const backupPath = await unusedBackupPath(fileSystem, path)
+    await copyFileRange(fileSystem, path, backupPath, 0, sizeBytes)
+    await fileSystem.syncDirectory(file.directory)
+    report({ kind: 'corruption', ...cut, backupPath })
+    await removeCloseRecord(fileSystem, options)
+  } else if (tail.dataEnd === offset) report({ kind: 'unused', ...cut, backupPath: undefined })
+  else report({ kind: 'torn-tail', ...cut, backupPath: await backUpTornTail(fileSystem, file, tail.dataEnd) })
+
+  await handle.truncate(offset)
+}
+
+async function backUpTornTail(fileSystem: FileSystem, file: LogFile, dataEnd: number): Promise<string | undefined> {
+  const backupPath = `${file.directory}/${file.queue}.torn`
+  try {
+    await copyFileRange(fileSystem, file.path, backupPath, file.endOffset, dataEnd)
+    await fileSystem.syncDirectory(file.directory)
+    return backupPath
+  } catch (error) {
+    // A full disk must not prevent recovery from a crash.
+    if (error instanceof NoSpaceError) return undefined
+    throw error
+  }
+}
+
+function removeCloseRecord(fileSystem: FileSystem, { directory }: SanitizedOptions): Promise<void> {
+  return removeDurably(fileSystem, { path: closeRecordPath(directory), directory })
+}
+
+function lostDataError(path: string, offset: number | undefined, detail: string): RaftLogCorruptionError {
+  return new RaftLogCorruptionError(
+    path,
+    offset,
+    `${detail}. This data was synced, so a crash is not the cause. If the log belongs to one of several Raft replicas, ` +
+      'replace that replica: it has lost votes or acknowledged entries. Otherwise restore a copy, or accept the loss with a repair',
+  )
 }

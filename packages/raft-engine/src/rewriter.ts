@@ -189,7 +189,7 @@ export class Rewriter {
   }
 
   async sync(): Promise<void> {
-    await this.#deps.pipe.sync()
+    await this.#deps.pipe.syncAndMark()
     this.#unsyncedBytes = 0
   }
 
@@ -295,8 +295,8 @@ export class Rewriter {
       const sealed = writer.seal()
       const file = pipe.active
       writer.sign(sealed, file.header.version, file.seq)
-      const offset = file.endOffset
       await pipe.append(writer.bytes(sealed.offset, sealed.totalBytes), false)
+      const offset = file.endOffset - sealed.totalBytes
       this.#unsyncedBytes += sealed.totalBytes
       if (this.#unsyncedBytes >= rewriteBytesPerSync) await this.sync()
       return { sealed, file, offset }

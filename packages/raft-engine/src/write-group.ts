@@ -5,6 +5,7 @@ import type { LogFile } from './log-file.ts'
 import type { MemTables } from './memtables.ts'
 import type { RaftEngineMetrics } from './metrics.ts'
 import { type LogRange, PendingLogRanges } from './pending-log-ranges.ts'
+import type { TailAppend } from './tail-append.ts'
 
 /**
  * Maximum size of the entries when several writes are merged into one batch. Larger batches have less overhead and
@@ -19,6 +20,8 @@ const maxMergedEntriesBytes = KiB(64)
 export interface Write {
   readonly changes: readonly RaftLogChange[]
   readonly sync: boolean
+  /** Set if the index in `changes` has yet to be assigned. */
+  readonly tailAppend: TailAppend | undefined
   /** Total size of payloads, keys and values. */
   readonly payloadBytes: number
   readonly calledAt: Instant
@@ -76,6 +79,10 @@ export class WriteGroup {
   /** Returns the index range of a region's entries after this group's writes are applied. */
   range(regionId: number): LogRange | undefined {
     return this.#ranges.range(regionId)
+  }
+
+  changesRange(regionId: number): boolean {
+    return this.#ranges.has(regionId)
   }
 
   /**

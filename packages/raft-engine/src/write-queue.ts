@@ -9,6 +9,7 @@ import type { LogRange } from './pending-log-ranges.ts'
 import type { PipeLog } from './pipe-log.ts'
 import { PipelinePolicy } from './pipeline-policy.ts'
 import type { Poison } from './poison.ts'
+import { storedNextIndex, type TailAppend } from './tail-append.ts'
 import { type Write, WriteGroup } from './write-group.ts'
 
 // The write pipeline. One group is in steps 2 and 3 while the next is in step 1:
@@ -85,7 +86,7 @@ export class WriteQueue {
   }
 
   /** Queues a write and resolves to its size on disk. If `changes` is empty and `sync` is set, only syncs the log. */
-  write(changes: readonly RaftLogChange[], sync: boolean): Promise<number> {
+  write(changes: readonly RaftLogChange[], sync: boolean, tailAppend?: TailAppend): Promise<number> {
     const payloadBytes = countPayloadBytes(changes)
     return new Promise((resolve, reject) => {
       this.#deps.poison.check()
@@ -93,7 +94,7 @@ export class WriteQueue {
       for (const change of changes) if (change.type === 'put') checkNotReserved(change.key)
       const calledAt = this.#deps.clock.now()
       const effectiveChanges = changes.some(hasEffect) ? changes : []
-      this.#waiting.push({ changes: effectiveChanges, sync, payloadBytes, calledAt, resolve, reject })
+      this.#waiting.push({ changes: effectiveChanges, sync, tailAppend, payloadBytes, calledAt, resolve, reject })
       this.#waitingBytes += payloadBytes
       if (this.#running === undefined) this.#running = this.#run()
       else if (this.#inFlight !== undefined && !this.#isWaitingForMoreWrites) void this.#preassembleNextGroup()
@@ -186,6 +187,7 @@ export class WriteQueue {
       this.#next ??= this.#createGroup()
       try {
         poison.check()
+        if (write.tailAppend !== undefined && !this.#assignIndex(write.tailAppend, this.#next.group)) break
         this.#next.group.reserve(write)
       } catch (error) {
         // The write may become valid once the earlier writes have completed or failed. Validate it again then.
@@ -222,6 +224,16 @@ export class WriteQueue {
       this.#next = undefined
     }
     pending.assemblyMs += clock.now() - started
+  }
+
+  /** Returns false if pending writes empty the log. Its stored position is then not known until they are applied. */
+  #assignIndex(append: TailAppend, group: WriteGroup): boolean {
+    const { regionId } = append
+    const range = group.range(regionId)
+    if (range === undefined && (group.changesRange(regionId) || this.#inFlight?.group.changesRange(regionId)))
+      return false
+    append.assign(range?.nextIndex ?? storedNextIndex(this.#deps.regions, regionId))
+    return true
   }
 
   #dequeueWaiting(count: number): void {

@@ -74,7 +74,7 @@ async function outcome(disk: MemoryDisk, recoveryMode: RecoveryMode): Promise<st
 }
 
 describe('a corrupt log', () => {
-  it('with a bit flip in the last file fails to open, recovers a prefix, or fails on read', async () => {
+  it('with a bit flip in the last file fails to open or on read, or recovers a prefix with tolerate-any-corruption', async () => {
     await forSeeds(60, async (seed, random) => {
       const disk = newDisk(seed)
       const states = await writeLog(disk, { formatVersion: randomBelow(random, 2) === 0 ? 1 : 2 })
@@ -82,7 +82,7 @@ describe('a corrupt log', () => {
       await edit(disk, fileName(last), (bytes) => flipped(bytes, random))
       for (const mode of modes) {
         const found = await outcome(disk.cloneAfterPowerFailure(), mode)
-        if (mode === 'absolute-consistency') expect(['error', states.at(-1)]).toContain(found)
+        if (mode !== 'tolerate-any-corruption') expect(['error', states.at(-1)]).toContain(found)
         else expect(['error', ...states]).toContain(found)
       }
     })
@@ -100,11 +100,13 @@ describe('a corrupt log', () => {
     })
   })
 
-  it('with a truncated last file recovers a prefix, and is rejected with absolute-consistency', async () => {
+  it('with a last file that a crash has cut short recovers a prefix, and is rejected with absolute-consistency', async () => {
     await forSeeds(60, async (seed, random) => {
       const disk = newDisk(seed)
       const states = await writeLog(disk)
       const last = (await appendSeqs(disk)).at(-1)!
+      await disk.remove(`${directory}/CLOSED`)
+      await disk.syncDirectory(directory)
       let cutAt = 0
       await edit(disk, fileName(last), (bytes) => {
         cutAt = randomBelow(random, bytes.length)
@@ -193,19 +195,6 @@ describe('a corrupt log', () => {
     await engine.close()
   })
 
-  it('recovery truncates the log at a torn write, even if more batches follow it', async () => {
-    const disk = newDisk(1)
-    const states = await writeLog(disk)
-    const last = (await appendSeqs(disk)).at(-1)!
-    let batchCount = 0
-    await edit(disk, fileName(last), (bytes) => {
-      batchCount = countBatches(bytes)
-      return bytes.with(69 + 16 + 20, bytes[69 + 16 + 20]! ^ 1)
-    })
-    expect(batchCount).toBeGreaterThan(2)
-    expect(await outcome(disk, 'tolerate-tail-corruption')).toBe(states[39 - batchCount])
-  })
-
   it('a Raft Engine directory is locked while the engine is open, and can be opened again after it is closed', async () => {
     const disk = newDisk(1)
     const engine = await open(disk)
@@ -220,13 +209,4 @@ function flipped(bytes: Uint8Array, random: Random): Uint8Array {
   const bit = randomBelow(random, copy.length * 8)
   copy[bit >> 3]! ^= 1 << (bit & 7)
   return copy
-}
-
-/** Number of batches in a file of version 2. */
-function countBatches(bytes: Uint8Array): number {
-  let count = 0
-  for (let at = 69; at + 16 <= bytes.length; count++) {
-    at += new DataView(bytes.buffer, bytes.byteOffset + at).getUint32(3)
-  }
-  return count
 }

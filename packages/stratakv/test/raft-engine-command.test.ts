@@ -181,7 +181,7 @@ describe('stratakv raft-engine repair', () => {
     const plan = run('repair', log)
     expect(plan.status).toBe(1)
     expect(plan.stdout).toMatch(
-      /at \d+: truncate \d+ bytes \(short: .*\)\n1 file\(s\) to modify; run again with --apply\n$/,
+      /at \d+: truncate \d+ bytes \(short: .*\)\n.*CLOSED: rename .*\n2 file\(s\) to modify; run again with --apply\n$/,
     )
     expect(await contentsOf(log)).toEqual(before)
 
@@ -210,8 +210,8 @@ describe('stratakv raft-engine repair', () => {
     const rules = ['--rule', 'hole:drop-incoming regions=1,2', '--rule', 'hole:drop-existing']
     const done = run('repair', log, '--apply', '--json', ...rules)
     expect(done.status).toBe(0)
-    const { changed, files: planned } = JSON.parse(done.stdout)
-    expect(changed).toHaveLength(planned.length)
+    const { changed, files: planned, quarantined } = JSON.parse(done.stdout)
+    expect(changed).toHaveLength(planned.length + quarantined.length)
     expect(run('check', log).status).toBe(0)
     const engine = await openLog(log)
     // Two regions keep the entries before the hole, and the third keeps those after it.

@@ -1,8 +1,10 @@
 import type { LogIndex, RegionId } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
+import { wasClosedAfter } from '../close-record.ts'
 import type { LogQueue } from '../format/file-name.ts'
 import { examineTail } from './file-tail.ts'
 import { ItemList } from './item-list.ts'
+import { findLastClose, type LastClose } from './last-close.ts'
 import { LogFileScan, type ScannedBatch, type ScanStop } from './log-file-scan.ts'
 import { type LogFile, listLog } from './log-listing.ts'
 import { RegionSpans } from './region-spans.ts'
@@ -19,7 +21,7 @@ import { ToolProgress } from './tool-progress.ts'
 /**
  * - `header`: the file header is corrupt.
  * - `batch`: a batch in the middle of the log is corrupt.
- * - `tail`: there are bytes after the last batch of a queue.
+ * - `tail`: there are bytes after the last batch of a queue, or the queue is shorter than when it was closed.
  * - `entries`: the entries of a batch are corrupt.
  * - `skipped`: a file is not part of the log, because it precedes a sequence gap or its sequence number is duplicated.
  * - `hole`: a region's log has a gap in its entry indexes.
@@ -88,7 +90,8 @@ export async function checkLog(deps: LogToolDeps, options: LogToolOptions): Prom
   checkArgument('options', options, logToolOptionsCheck)
   const context = createToolContext(deps)
   const directory = await listLog(context.fs, options.paths)
-  const checker = new LogChecker(context, new ToolProgress(options, directory.totalBytes))
+  const lastClose = await findLastClose(context, options.paths, directory.files)
+  const checker = new LogChecker(context, lastClose, new ToolProgress(options, directory.totalBytes))
   for (const file of directory.skipped) checker.reportSkipped(file)
   for (const [position, file] of directory.files.entries()) {
     await checker.checkFile(file, directory.files[position + 1]?.queue !== file.queue)
@@ -98,6 +101,7 @@ export async function checkLog(deps: LogToolDeps, options: LogToolOptions): Prom
 
 class LogChecker {
   readonly #deps: LogToolContext
+  readonly #lastClose: LastClose | undefined
   readonly #progress: ToolProgress
   readonly #itemList = new ItemList()
   readonly #findings: LogFinding[] = []
@@ -106,7 +110,8 @@ class LogChecker {
   #batchCount = 0
   #entryCount = 0
 
-  constructor(deps: LogToolContext, progress: ToolProgress) {
+  constructor(deps: LogToolContext, lastClose: LastClose | undefined, progress: ToolProgress) {
+    this.#lastClose = lastClose
     this.#deps = deps
     this.#progress = progress
   }
@@ -132,7 +137,7 @@ class LogChecker {
           scan.resumeAt(resumesAt)
           continue
         }
-        this.#checkBatch(scan, batch, isLast && scan.offset === scan.sizeBytes)
+        this.#checkBatch(scan, batch, isLast)
         this.#progress.update('read', scan.offset)
       }
       this.#progress.fileDone('read', file.sizeBytes)
@@ -142,6 +147,8 @@ class LogChecker {
   }
 
   report(fileCount: number, totalBytes: number): LogCheckReport {
+    for (const { path, offset, detail } of this.#lastClose?.missingEnds ?? [])
+      this.#addFinding('error', 'tail', path, offset, detail)
     return {
       fileCount,
       totalBytes,
@@ -153,14 +160,18 @@ class LogChecker {
     }
   }
 
-  #checkBatch(scan: LogFileScan, batch: ScannedBatch, isLastBatchOfQueue: boolean): void {
+  /** True if damage at `offset`, which no valid batch follows, cannot be a write that a crash has torn. */
+  #wasSynced({ file: { queue, seq } }: LogFileScan, offset: number, isLast: boolean): boolean {
+    return !isLast || wasClosedAfter(this.#lastClose?.record, queue, { seq, endOffset: offset })
+  }
+
+  #checkBatch(scan: LogFileScan, batch: ScannedBatch, isLast: boolean): void {
     const { path, queue } = scan.file
     this.#batchCount++
     const entryData = scan.decodeEntries(batch)
     if ('errorKind' in entryData) {
-      // The last batch of a queue may be a write torn by a crash, which recovery truncates. Corruption in any other
-      // batch means data loss.
-      const severity = isLastBatchOfQueue ? 'warning' : 'error'
+      const isLoss = scan.offset < scan.sizeBytes || this.#wasSynced(scan, batch.offset, isLast)
+      const severity = isLoss ? 'error' : 'warning'
       this.#addFinding(severity, 'entries', path, batch.offset, entryData.detail)
     }
     const spans = this.#spans[queue]
@@ -225,13 +236,13 @@ class LogChecker {
       )
       return tail.resumesAt
     }
-    if (!isLast) {
+    if (this.#wasSynced(scan, offset, isLast)) {
       this.#addFinding(
         'error',
         'batch',
         path,
         offset,
-        `${description}; the last ${remainingBytes} bytes are corrupt, and more files follow`,
+        `${description}; the last ${remainingBytes} bytes are corrupt, and ${isLast ? 'had been synced' : 'more files follow'}`,
       )
     } else if (tail.kind === 'unreadable') {
       this.#addFinding(

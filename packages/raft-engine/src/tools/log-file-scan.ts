@@ -6,6 +6,7 @@ import { batchSignature } from '../format/batch-writer.ts'
 import { decodeFileHeader, type FileHeader, type HeaderDecodeError, maxFileHeaderBytes } from '../format/file-header.ts'
 import type { LogItemVisitor } from '../format/log-items.ts'
 import { isPadding, paddingEnd } from '../format/padding.ts'
+import { SyncMarkers, syncMarkerBytes } from '../format/sync-marker.ts'
 import type { LogFile } from './log-listing.ts'
 import type { LogToolContext } from './tool-deps.ts'
 
@@ -30,6 +31,7 @@ export class LogFileScan {
   readonly #deps: LogToolContext
   readonly #handle: File
   readonly #reader: BatchReader
+  readonly #markers: SyncMarkers
   /** The read buffer. It begins at file offset `#windowOffset`. */
   #window: Uint8Array = emptyBytes
   #windowOffset = 0
@@ -45,6 +47,7 @@ export class LogFileScan {
     this.#deps = deps
     this.#handle = handle
     this.#reader = new BatchReader(deps.checksum)
+    this.#markers = new SyncMarkers(deps.checksum)
     this.file = file
     this.sizeBytes = sizeBytes
     const header = decodeFileHeader(headerBytes)
@@ -87,6 +90,7 @@ export class LogFileScan {
   /** Reads the next batch and passes its items to the visitor. Returns `undefined` when the scan has stopped; see `stop`. */
   async next(visitor: LogItemVisitor): Promise<ScannedBatch | undefined> {
     if (this.#stop !== undefined) return undefined
+    await this.#skipSyncMarkers()
     const error = await this.#skipPadding()
     if (error !== undefined || this.#offset === this.sizeBytes) return this.#stopScan(error)
     const header = decodeBatchHeader(await this.read(this.#offset, batchHeaderBytes), 0)
@@ -152,6 +156,14 @@ export class LogFileScan {
 
   close(): Promise<void> {
     return this.#handle.close()
+  }
+
+  /** Markers are valid only at their offset, so the tools that rewrite a file must not copy them. */
+  async #skipSyncMarkers(): Promise<void> {
+    while (
+      this.#markers.signatureAt(await this.read(this.#offset, syncMarkerBytes), 0, this.#offset) === this.signature
+    )
+      this.#offset += syncMarkerBytes
   }
 
   /** Skips padding, if there is any at the current offset. */

@@ -1,10 +1,12 @@
 import { RaftLogCorruptionError, type RegionId } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
+import { type CloseRecord, closeRecordBytes, wasClosedAfter } from '../close-record.ts'
 import { type FormatVersion, formatVersionCheck } from '../format/file-header.ts'
 import type { LogQueue } from '../format/file-name.ts'
 import { type LogHole, logHoleCheck } from './check.ts'
 import { examineTail } from './file-tail.ts'
 import { ItemList, type LogItem } from './item-list.ts'
+import { findLastClose } from './last-close.ts'
 import { LogFileScan } from './log-file-scan.ts'
 import { type LogFile, listLog, logFileCheck } from './log-listing.ts'
 import { RegionSpans } from './region-spans.ts'
@@ -46,9 +48,9 @@ export interface RepairPlan {
   readonly files: readonly FileRepair[]
   /**
    * Files to move out of the log (renamed to `.bak`), because they precede a sequence gap or their sequence number is
-   * duplicated.
+   * duplicated. The record of the last clean close is among them if it would not describe the repaired log.
    */
-  readonly quarantined: readonly LogFile[]
+  readonly quarantined: readonly Pick<LogFile, 'path' | 'sizeBytes'>[]
   /** Holes (gaps in entry indexes) that no rule covers. The plan can be applied only if this is empty. */
   readonly unresolved: readonly LogHole[]
 }
@@ -56,7 +58,7 @@ export interface RepairPlan {
 export interface RepairPlanOptions extends LogToolOptions {
   readonly rules?: readonly RepairRule[]
   /**
-   * What to do if valid batches follow a corrupt one: `cut` truncates the file at the corruption, as recovery does,
+   * What to do if valid batches follow a corrupt one: `cut` truncates the file at the corruption,
    * and `skip` removes only the corrupt range. Default: `cut`.
    */
   readonly onCorruption?: 'cut' | 'skip'
@@ -77,7 +79,7 @@ const fileRepairCheck = is.having<FileRepair>({
 })
 export const repairPlanCheck = is.having<RepairPlan>({
   files: is.arrayOf(fileRepairCheck),
-  quarantined: is.arrayOf(logFileCheck),
+  quarantined: is.arrayOf(is.having({ path: is.string, sizeBytes: is.unsigned })),
   unresolved: is.arrayOf(logHoleCheck),
 })
 const repairPlanOptionsCheck = is.object<RepairPlanOptions>({
@@ -104,8 +106,10 @@ export async function planRepair(deps: LogToolDeps, options: RepairPlanOptions):
   for (const rule of rules) assertRepairRule(rule)
   const context = createToolContext(deps)
   const { files, skipped, totalBytes } = await listLog(context.fs, options.paths)
+  const lastClose = await findLastClose(context, options.paths, files)
   const planner = new RepairPlanner(
     context,
+    lastClose?.record,
     rules,
     options.onCorruption ?? 'cut',
     new ToolProgress(options, totalBytes),
@@ -113,11 +117,18 @@ export async function planRepair(deps: LogToolDeps, options: RepairPlanOptions):
   for (const [position, file] of files.entries()) {
     await planner.planFile(file, files[position + 1]?.queue !== file.queue)
   }
-  return { ...planner.plan(), quarantined: skipped }
+
+  const plan = planner.plan()
+  const isOutdated = lastClose !== undefined && (plan.files.length > 0 || lastClose.missingEnds.length > 0)
+  return {
+    ...plan,
+    quarantined: isOutdated ? [...skipped, { path: lastClose.path, sizeBytes: closeRecordBytes }] : skipped,
+  }
 }
 
 class RepairPlanner {
   readonly #deps: LogToolContext
+  readonly #closeRecord: CloseRecord | undefined
   readonly #rules: readonly RepairRule[]
   readonly #onCorruption: 'cut' | 'skip'
   readonly #progress: ToolProgress
@@ -132,11 +143,13 @@ class RepairPlanner {
 
   constructor(
     deps: LogToolContext,
+    closeRecord: CloseRecord | undefined,
     rules: readonly RepairRule[],
     onCorruption: 'cut' | 'skip',
     progress: ToolProgress,
   ) {
     this.#deps = deps
+    this.#closeRecord = closeRecord
     this.#rules = rules
     this.#onCorruption = onCorruption
     this.#progress = progress
@@ -202,7 +215,9 @@ class RepairPlanner {
         scan.resumeAt(tail.resumesAt)
         continue
       }
-      if (isLast && (tail.kind === 'zeros' || tail.kind === 'recycled')) return
+      const { queue, seq } = scan.file
+      const mayBeUnused = isLast && !wasClosedAfter(this.#closeRecord, queue, { seq, endOffset: stop.offset })
+      if (mayBeUnused && (tail.kind === 'zeros' || tail.kind === 'recycled')) return
       actions.push({ kind: 'cut', offset: stop.offset, lengthBytes: scan.sizeBytes - stop.offset, detail })
       return
     }

@@ -1,5 +1,6 @@
 import type { FileLock, FileSystem, LogIndex } from '@stratakv/core'
-import { assert, checkArgument, is, parentDirectory } from '@stratakv/core/internal'
+import { checkArgument, is, parentDirectory } from '@stratakv/core/internal'
+import { copyFileRange, unusedBackupPath } from '../file-backup.ts'
 import { encodeFileHeader } from '../format/file-header.ts'
 import { RaftEngineError } from '../raft-engine-error.ts'
 import { BatchRewriter } from './batch-rewriter.ts'
@@ -186,15 +187,15 @@ async function swapFiles(fs: FileSystem, { files, quarantined }: RepairPlan): Pr
   try {
     for (const { file } of files) {
       const { path } = file
-      const backup = await findUnusedName(fs, `${path}.bak`)
-      await backUp(fs, path, backup)
+      const backup = await unusedBackupPath(fs, path)
+      await (fs.supports.link ? fs.link(path, backup) : copyFileRange(fs, path, backup, 0, file.sizeBytes))
       await fs.syncDirectory(parentDirectory(path))
       await fs.rename(tempPath(path), path)
       changed.push({ path, backup })
       await fs.syncDirectory(parentDirectory(path))
     }
     for (const { path } of quarantined) {
-      const backup = await findUnusedName(fs, `${path}.bak`)
+      const backup = await unusedBackupPath(fs, path)
       await fs.rename(path, backup)
       changed.push({ path, backup })
       await fs.syncDirectory(parentDirectory(path))
@@ -206,38 +207,5 @@ async function swapFiles(fs: FileSystem, { files, quarantined }: RepairPlan): Pr
       await fs.syncDirectory(parentDirectory(path))
     }
     throw error
-  }
-}
-
-/** Hard-links a file, or makes a durable copy if the file system does not support links. */
-async function backUp(fs: FileSystem, path: string, backup: string): Promise<void> {
-  if (fs.supports.link) return fs.link(path, backup)
-  const source = await fs.open(path, 'read')
-  try {
-    const output = await LogFileWriter.create(fs, backup)
-    try {
-      for (let at = 0; ; ) {
-        const chunk = new Uint8Array(1024 * 1024)
-        const length = await source.readAt(chunk, at)
-        if (length === 0) break
-        await output.write(chunk.subarray(0, length))
-        at += length
-      }
-      await output.finish()
-    } catch (error) {
-      await output.abort()
-      throw error
-    }
-  } finally {
-    await source.close()
-  }
-}
-
-/** Finds an unused name, so that backups from earlier repairs are kept. */
-async function findUnusedName(fs: FileSystem, preferred: string): Promise<string> {
-  for (let number = 1; ; number++) {
-    assert(number < 10_000, 'a file must have fewer than 10,000 backups')
-    const name = number === 1 ? preferred : `${preferred}.${number}`
-    if ((await fs.stat(name)) === undefined) return name
   }
 }

@@ -175,7 +175,7 @@ export const raftKeys = {
   'raft-engine.recovery-mode': oneOf(
     'tolerate-tail-corruption',
     ['tolerate-tail-corruption', 'absolute-consistency', 'tolerate-any-corruption'],
-    'How Raft log corruption is handled at startup. tolerate-tail-corruption: truncate an incomplete tail left by a crash, and fail on other corruption. absolute-consistency: fail on any corruption. tolerate-any-corruption: truncate each file at its first corruption.',
+    'How Raft log corruption is handled at startup. tolerate-tail-corruption: truncate an incomplete tail left by a crash, and fail on other corruption. absolute-consistency: fail on any corruption. tolerate-any-corruption: truncate each file at its first corruption, and keep a copy. That loses acknowledged writes and votes, so use it only if there is no other replica.',
   ),
   'raft-engine.recovery-read-block-size': size(
     '16KiB',

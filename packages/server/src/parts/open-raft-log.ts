@@ -11,6 +11,7 @@ import {
   raftLogDirectory,
 } from '../data-directory/data-directory.ts'
 import { diskShare } from './disk-share.ts'
+import { logTruncations } from './log-truncations.ts'
 
 export interface RaftLogDeps extends Pick<RaftEngineDeps, 'checksum' | 'compressor'> {
   readonly fs: FileSystem
@@ -74,7 +75,7 @@ function openLogOfKind(
 
 /** @param kind the kind of Raft log at `path` */
 export async function openRaftLogAt(
-  { fs, clock, telemetry, checksum, compressor }: Omit<RaftLogDeps, 'logger'>,
+  { fs, clock, telemetry, checksum, compressor, logger }: Omit<RaftLogDeps, 'logger'> & { readonly logger?: Logger },
   path: string,
   config: Config,
   kind: RaftLogDirectory,
@@ -84,7 +85,7 @@ export async function openRaftLogAt(
     const { capacityBytes } = await diskShare(fs, path, config)
     const codecs = { ...(checksum && { checksum }), ...(compressor && { compressor }) }
     return openRaftEngine(
-      { fileSystem: fs, clock, telemetry, ...codecs },
+      { fileSystem: fs, clock, telemetry, ...codecs, listeners: logger ? [logTruncations(logger)] : [] },
       raftEngineOptions(config, path, capacityBytes),
     )
   }

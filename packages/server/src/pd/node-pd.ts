@@ -38,6 +38,7 @@ import type { DisposalStack } from '../node/disposal-stack.ts'
 import type { Ports } from '../node/ports.ts'
 import type { CountedDirectory } from '../node/run-counter.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
+import { logTruncations } from '../parts/log-truncations.ts'
 import { createLeaderForwarder } from './leader-forwarding.ts'
 import { checkMemberDirectory, waitBeforeReplacing } from './member-checks.ts'
 
@@ -269,7 +270,7 @@ async function openMemberLog({ context }: NodeRuntime, directory: string): Promi
   await fileSystem.createDirectory(directory)
   // The files are small, because PD's log grows by only a few entries per minute.
   return openRaftEngine(
-    { fileSystem, clock, telemetry },
+    { fileSystem, clock, telemetry, listeners: [logTruncations(context.logger)] },
     { directory, targetFileSize: KiB(128), purgeThreshold: KiB(512) },
   )
 }

@@ -69,9 +69,10 @@ function formatRepair({ files, quarantined, unresolved }: RepairPlan, report: Re
     ...files.flatMap(({ file, actions }) =>
       actions.map((action) => `${file.path} at ${action.offset}: ${formatAction(action)}`),
     ),
-    ...quarantined.map(
-      ({ path }) =>
-        `${path}: rename to .bak to exclude it from the log (a later file is missing, or its sequence number is duplicated)`,
+    ...quarantined.map(({ path }) =>
+      path.endsWith('/CLOSED')
+        ? `${path}: rename to .bak, because the log no longer ends where it was closed`
+        : `${path}: rename to .bak to exclude it from the log (a later file is missing, or its sequence number is duplicated)`,
     ),
     ...unresolved.map(formatHole),
     ...(report?.changed ?? []).map(({ path, backup }) => `modified ${path}, original saved as ${backup}`),

@@ -1,0 +1,62 @@
+import { type FileSystem, InvalidArgumentError, KiB, NoSpaceError } from '@stratakv/core'
+import { InterceptedFileSystem } from '@stratakv/testkit/internal'
+import { describe, expect, it } from 'vitest'
+import { openRaftEngine } from '../src/index.ts'
+import { clock, newDisk } from './crash/log-workload.ts'
+
+const open = (fileSystem: FileSystem) =>
+  openRaftEngine({ fileSystem, clock }, { directory: '/log', targetFileSize: KiB(1), purgeThreshold: KiB(2) })
+const one = [Uint8Array.of(1)]
+
+describe('append', () => {
+  it('numbers concurrent calls in order, copies their entries and syncs them', async () => {
+    const disk = newDisk(1)
+    const log = await open(disk)
+    const buffer = new Uint8Array(1)
+    const numbers = Array.from({ length: 100 }, (_, at) => at + 1)
+    expect(await Promise.all(numbers.map((number) => log.append(1, [buffer.fill(number)])))).toEqual(numbers)
+
+    const recovered = await open(disk.cloneAfterPowerFailure())
+    expect((await recovered.entries(1, 1, 101)).map(([byte]) => byte)).toEqual(numbers)
+  })
+
+  it('continues its numbers after the log was drained, purged and reopened', async () => {
+    const disk = newDisk(1)
+    const log = await open(disk)
+    for (let count = 0; count < 10; count++) await log.append(1, [new Uint8Array(KiB(1))])
+    await log.write([{ type: 'compact', regionId: 1, index: 11 }], { sync: true })
+    await log.purge()
+    await log.close()
+    expect(await (await open(disk)).append(1, one)).toBe(11)
+  })
+
+  it('sees a compaction or a clean that is still pending', async () => {
+    const log = await open(newDisk(1))
+    const [first, , second, , third] = await Promise.all([
+      log.append(1, [...one, ...one]),
+      log.write([{ type: 'compact', regionId: 1, index: 3 }], { sync: false }),
+      log.append(1, one),
+      log.write([{ type: 'clean', regionId: 1 }], { sync: false }),
+      log.append(1, one),
+    ])
+    expect([first, second, third]).toEqual([1, 3, 1])
+  })
+
+  it('gives the index of a failed call to the next one', async () => {
+    let failureCount = 0
+    const fileSystem = new InterceptedFileSystem(newDisk(1), (call, run) =>
+      call.operation === 'write' && failureCount-- > 0 ? Promise.reject(new NoSpaceError(call.path)) : run(),
+    )
+    const log = await open(fileSystem)
+
+    // The group fails, and then its first write alone.
+    failureCount = 2
+    const results = await Promise.allSettled([1, 2, 3].map((byte) => log.append(1, [Uint8Array.of(byte)])))
+    expect(results).toMatchObject([{ status: 'rejected' }, { value: 1 }, { value: 2 }])
+    expect((await log.entries(1, 1, 3)).map(([byte]) => byte)).toEqual([2, 3])
+  })
+
+  it.each([[[]], [['text']], [Uint8Array.of(1)]])('rejects the entries %o', async (entries) => {
+    await expect((await open(newDisk(1))).append(1, entries as never)).rejects.toThrow(InvalidArgumentError)
+  })
+})
