@@ -133,6 +133,7 @@ export const exportCategories = {
     'Reads and leases': 'raft-core.ts lease.ts restart-vote-guard.ts',
     'Replication progress': 'Progress progress/*',
   },
+  'raft/replica': { 'Replicated state machine': 'startReplica *', Storage: 'replica/durable-storage.ts' },
   'raft/wire': { 'Wire format': 'encodeMessage decodeMessage *' },
   'raft-engine': {
     Engine: 'openRaftEngine raft-engine.ts options.ts listener.ts',

@@ -3,10 +3,7 @@ import type { LogIndex, Term } from '@stratakv/core'
 /** Whether an entry holds the application's data or a membership change. */
 export type EntryType = 'normal' | 'conf-change' | 'conf-change-v2'
 
-/**
- * A log entry. The log takes ownership of the entry's byte arrays, so the caller must not modify them after passing the
- * entry in.
- */
+/** A log entry. The byte arrays of the entries that a node returns belong to its log, and must not be modified. */
 export interface Entry {
   readonly type: EntryType
   readonly term: Term

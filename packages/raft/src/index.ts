@@ -1,6 +1,7 @@
 /**
  * The Raft consensus algorithm for one group, as a state machine. The application passes in ticks, messages and
  * proposals, and gets back what it has to persist, send and apply. The package itself does no I/O.
+ * To replicate a state machine without that loop, start with `startReplica` of `@stratakv/raft/replica`.
  *
  * As in etcd, a node is one member of the group. The three node classes differ in how the application reports
  * persistence: {@link SyncNode}, {@link AsyncStorageNode} and {@link AsyncReadyNode}.

@@ -245,7 +245,7 @@ function readIndex(core: RaftCore, request: Message): void {
     return
   }
   const { incoming, outgoing } = core.voters
-  if (incoming.size === 1 && outgoing.size === 0) {
+  if (incoming.size === 1 && incoming.has(core.id) && outgoing.size === 0) {
     respondToRead(core, { request, index: core.log.committed })
     return
   }

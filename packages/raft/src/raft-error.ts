@@ -9,6 +9,18 @@ export class RaftError extends CodedError<
   | 'RAFT_PROPOSAL_DROPPED'
   /** The application passed a local message type to `step`. Only the node itself may create those. */
   | 'RAFT_LOCAL_MESSAGE'
+  /** A message is malformed, or is meant for another node or group. It has had no effect. */
+  | 'RAFT_INVALID_MESSAGE'
+  /** The application has reported a Ready as done, but has skipped a part of it. The node must stop. */
+  | 'RAFT_READY_IGNORED'
+  /** The stored state belongs to another node or group, or its snapshot does not cover the compacted entries. */
+  | 'RAFT_STORAGE_MISMATCH'
+  /** The command was not applied and never will be, because this replica is not the leader. Send it to the leader. */
+  | 'RAFT_NOT_LEADER'
+  /** No leader or no majority has responded in time. The request has had no effect, and may be retried. */
+  | 'RAFT_TIMEOUT'
+  /** The command was proposed, but its result is not known. It may have been applied, or may be applied later. */
+  | 'RAFT_OUTCOME_UNKNOWN'
   /** A response came from a node that is not a member of the group. */
   | 'RAFT_PEER_NOT_FOUND'
   /**

@@ -1,5 +1,5 @@
-import type { LogIndex, Random } from '@stratakv/core'
-import { assert, is } from '@stratakv/core/internal'
+import { InvalidArgumentError, type LogIndex, MiB, type Random } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import { type ConfChangeCodec, confChangeCodecCheck } from './conf-change.ts'
 import type { NodeId } from './conf-state.ts'
 import { noopRaftLogger, type RaftLogger, raftLoggerCheck } from './logger.ts'
@@ -29,7 +29,7 @@ export interface RaftOptions {
    * Default: `storage.firstIndex() - 1`.
    */
   readonly applied?: LogIndex
-  /** Maximum size of the entries in one append. 0 sends one entry per message. Default: no limit. */
+  /** Maximum size of the entries in one append. 0 sends one entry per message. Default: 1 MiB. */
   readonly maxMessageBytes?: number
   /**
    * Maximum size of the committed entries that have been returned in a Ready but not applied yet. Default: the same as
@@ -38,20 +38,20 @@ export interface RaftOptions {
   readonly maxApplyingBytes?: number
   /**
    * Maximum payload size of the entries that a leader has accepted but not applied. Above it, proposals are dropped.
-   * Default: no limit.
+   * Default: 64 MiB.
    */
   readonly maxUncommittedBytes?: number
-  /** Maximum number of unacknowledged appends to one follower. Default: no limit. */
+  /** Maximum number of unacknowledged appends to one follower. Default: 256. */
   readonly maxInflightCount?: number
   /** Maximum payload size of the unacknowledged appends to one follower. Default: no limit. */
   readonly maxInflightBytes?: number
   /**
    * A leader steps down if a quorum has been inactive for an election timeout, and followers ignore candidates while
-   * their leader is active. Lease reads depend on this. Default: false.
+   * their leader is active. Lease reads depend on this. Default: true.
    */
   readonly checkQuorum?: boolean
   /**
-   * A node checks that it could win an election before it increments its term and disrupts the group. Default: false.
+   * A node checks that it could win an election before it increments its term and disrupts the group. Default: true.
    */
   readonly preVote?: boolean
   /**
@@ -63,8 +63,8 @@ export interface RaftOptions {
    */
   readonly reads?: 'safe' | 'lease'
   /**
-   * A leader that is no longer a voter steps down when it applies the conf change that removed or demoted it. Default:
-   * false, so it stays leader until another is elected.
+   * A leader that is no longer a voter steps down when it applies the conf change that removed or demoted it.
+   * Otherwise it stays leader, and accepts no proposals. Default: true.
    */
   readonly stepDownOnRemoval?: boolean
   /**
@@ -95,6 +95,11 @@ export interface RaftOptions {
    * votes, but does not campaign. (raft-rs: `request_snapshot`.) Default: false.
    */
   readonly needsSnapshot?: boolean
+  /**
+   * The node keeps the byte arrays of proposals and messages instead of copying them. The application must then never
+   * modify or reuse one, or the replicas diverge. Default: false.
+   */
+  readonly takeBuffers?: boolean
 }
 
 /** All options with their defaults filled in. */
@@ -105,7 +110,7 @@ export type SanitizedRaftOptions = Required<Omit<RaftOptions, 'applied'>> & {
 
 export function sanitizeRaftOptions(options: RaftOptions, logger: RaftLogger = noopRaftLogger): SanitizedRaftOptions {
   const noLimit = Number.POSITIVE_INFINITY
-  const maxMessageBytes = options.maxMessageBytes ?? noLimit
+  const maxMessageBytes = options.maxMessageBytes ?? MiB(1)
   const sanitized: SanitizedRaftOptions = {
     id: options.id,
     electionTicks: options.electionTicks,
@@ -113,27 +118,28 @@ export function sanitizeRaftOptions(options: RaftOptions, logger: RaftLogger = n
     applied: options.applied,
     maxMessageBytes,
     maxApplyingBytes: options.maxApplyingBytes ?? (maxMessageBytes > 0 ? maxMessageBytes : noLimit),
-    maxUncommittedBytes: options.maxUncommittedBytes ?? noLimit,
-    maxInflightCount: options.maxInflightCount ?? noLimit,
+    maxUncommittedBytes: options.maxUncommittedBytes ?? MiB(64),
+    maxInflightCount: options.maxInflightCount ?? 256,
     maxInflightBytes: options.maxInflightBytes ?? noLimit,
-    checkQuorum: options.checkQuorum ?? false,
-    preVote: options.preVote ?? false,
+    checkQuorum: options.checkQuorum ?? true,
+    preVote: options.preVote ?? true,
     reads: options.reads ?? 'safe',
-    stepDownOnRemoval: options.stepDownOnRemoval ?? false,
+    stepDownOnRemoval: options.stepDownOnRemoval ?? true,
     disableConfChangeValidation: options.disableConfChangeValidation ?? false,
     reportCommit: options.reportCommit ?? false,
     skipBroadcastCommit: options.skipBroadcastCommit ?? false,
     avoidSplitVotes: options.avoidSplitVotes ?? false,
     needsSnapshot: options.needsSnapshot ?? false,
+    takeBuffers: options.takeBuffers ?? false,
     logger,
   }
-  assert(Number.isSafeInteger(sanitized.id) && sanitized.id > 0, 'a node id must be a positive safe integer')
-  assert(sanitized.heartbeatTicks > 0, 'heartbeatTicks must be greater than 0')
-  assert(sanitized.electionTicks > sanitized.heartbeatTicks, 'electionTicks must be greater than heartbeatTicks')
-  assert(sanitized.maxInflightCount > 0, 'maxInflightCount must be greater than 0')
-  assert(sanitized.maxInflightBytes > 0, 'maxInflightBytes must be greater than 0')
-  assert(!sanitized.avoidSplitVotes || sanitized.preVote, 'avoidSplitVotes needs preVote')
-  assert(sanitized.reads === 'safe' || sanitized.checkQuorum, 'lease reads need checkQuorum')
+
+  if (sanitized.electionTicks <= sanitized.heartbeatTicks)
+    throw new InvalidArgumentError('options.electionTicks', 'must be greater than heartbeatTicks')
+  if (sanitized.avoidSplitVotes && !sanitized.preVote)
+    throw new InvalidArgumentError('options.avoidSplitVotes', 'needs preVote')
+  if (sanitized.reads === 'lease' && !sanitized.checkQuorum)
+    throw new InvalidArgumentError('options.reads', "must be 'safe' without checkQuorum")
   return sanitized
 }
 
@@ -144,15 +150,15 @@ export const raftDepsCheck = is.object<RaftDeps>({
   logger: is.optional(raftLoggerCheck),
 })
 export const raftOptionsCheck = is.object<RaftOptions>({
-  id: is.nonNegative,
-  electionTicks: is.nonNegative,
-  heartbeatTicks: is.nonNegative,
-  applied: is.optional(is.nonNegative),
+  id: is.integer(1),
+  electionTicks: is.integer(2),
+  heartbeatTicks: is.integer(1),
+  applied: is.optional(is.unsigned),
   maxMessageBytes: is.optional(is.nonNegative),
   maxApplyingBytes: is.optional(is.nonNegative),
   maxUncommittedBytes: is.optional(is.nonNegative),
-  maxInflightCount: is.optional(is.nonNegative),
-  maxInflightBytes: is.optional(is.nonNegative),
+  maxInflightCount: is.optional(is.number(1)),
+  maxInflightBytes: is.optional(is.number(1)),
   checkQuorum: is.optional(is.boolean),
   preVote: is.optional(is.boolean),
   reads: is.optional(is.oneOf('lease', 'safe')),
@@ -162,4 +168,5 @@ export const raftOptionsCheck = is.object<RaftOptions>({
   skipBroadcastCommit: is.optional(is.boolean),
   avoidSplitVotes: is.optional(is.boolean),
   needsSnapshot: is.optional(is.boolean),
+  takeBuffers: is.optional(is.boolean),
 })

@@ -90,6 +90,7 @@ export class Raft {
       case 'storage-append-response':
         if (message.index > 0) core.log.unstable.stableTo(message.index, message.logTerm)
         if (message.snapshot !== undefined) this.appliedSnapshot(message.snapshot.index)
+        core.log.checkStored(message.snapshot)
         return
       case 'storage-apply-response':
         if (message.entries.length > 0) this.appliedEntries(message.entries)
@@ -201,6 +202,7 @@ export class Raft {
         })
       }
       if (snapshot !== undefined) this.appliedSnapshot(snapshot.index)
+      core.log.checkStored(snapshot)
     } else {
       core.info(() => {
         return `${core.name} [term: ${core.term}] ignored a ${messageName(type)} message with lower term from ${formatId(from)} [term: ${term}]`

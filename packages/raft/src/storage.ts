@@ -11,6 +11,7 @@ import { RaftError } from './raft-error.ts'
  * `[firstIndex, lastIndex]`, and the term of the entry before them.
  */
 export interface RaftStorage {
+  /** The state that a node would start from now: the hard state that was stored last, and the membership. */
   initialState(): { readonly hardState: HardState; readonly confState: ConfState }
   /** One more than the index of the last entry that was compacted. */
   firstIndex(): LogIndex
@@ -42,4 +43,12 @@ export function raftSnapshotUnavailableError(): RaftError {
   return new RaftError('RAFT_SNAPSHOT_UNAVAILABLE', 'the snapshot is not ready yet')
 }
 
-export const raftStorageCheck = is.implementing('RaftStorage', 'initialState', 'firstIndex')
+export const raftStorageCheck = is.implementing(
+  'RaftStorage',
+  'initialState',
+  'firstIndex',
+  'lastIndex',
+  'term',
+  'entries',
+  'snapshot',
+)

@@ -15,7 +15,7 @@ const confStateOf = (...voters: number[]) => ({
   learnersNext: [],
   autoLeave: false,
 })
-const options = { id: 1, electionTicks: 10, heartbeatTicks: 1 }
+const options = { id: 1, electionTicks: 10, heartbeatTicks: 1, preVote: false }
 
 describe('durability across a crash', () => {
   it('keeps a sole voter from serving reads at a commit index that was not persisted', () => {

@@ -23,7 +23,7 @@ interface Member {
   readonly applied: string[]
 }
 
-/** Nodes 1 to `size` and the network between them. Everything that a node writes is durable immediately. */
+/** Nodes 1 to `size`, by default as in the Raft paper, and their network. Everything that a node writes is durable immediately. */
 export class Group {
   readonly members = new Map<number, Member>()
   readonly sent: Message[] = []
@@ -46,7 +46,15 @@ export class Group {
   #open(id: number, storage: MemoryRaftStorage): SyncNode {
     return new SyncNode(
       { storage, confChangeCodec: noConfChanges, random: seededRandom(id) },
-      { id, electionTicks, heartbeatTicks: 1, ...this.#options },
+      {
+        id,
+        electionTicks,
+        heartbeatTicks: 1,
+        preVote: false,
+        checkQuorum: false,
+        stepDownOnRemoval: false,
+        ...this.#options,
+      },
     )
   }
 

@@ -131,8 +131,8 @@ export class MemberNode {
         maxApplyingBytes,
         maxUncommittedBytes,
         maxInflightCount: 64,
-        checkQuorum: true,
-        preVote: true,
+        stepDownOnRemoval: false,
+        takeBuffers: true,
       },
     )
     // Campaign immediately if there can be no other leader.

@@ -1,9 +1,10 @@
-import type { LogIndex, Term } from '@stratakv/core'
-import { assert, checkArgument } from '@stratakv/core/internal'
+import { InvalidArgumentError, type LogIndex, type Term } from '@stratakv/core'
+import { checkArgument, checkBytes } from '@stratakv/core/internal'
 import type { ConfState } from '../conf-state.ts'
 import type { Entry } from '../entry.ts'
-import { limitEntries } from '../entry-bytes.ts'
+import { entryBytes } from '../entry-bytes.ts'
 import { type HardState, type Snapshot, snapshotCheck } from '../message.ts'
+import { RaftError } from '../raft-error.ts'
 import { type RaftStorage, raftCompactedError, raftUnavailableError } from '../storage.ts'
 
 const emptyConfState: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
@@ -49,10 +50,23 @@ export class MemoryRaftStorage implements RaftStorage {
   entries(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     if (from <= this.#prevIndex) throw raftCompactedError(from, this.firstIndex())
     if (to > this.lastIndex() + 1) throw raftUnavailableError(to - 1, this.lastIndex())
-    return limitEntries(this.#entries.slice(from - this.#prevIndex - 1, to - this.#prevIndex - 1), maxBytes)
+
+    const start = from - this.#prevIndex - 1
+    let end = start
+    for (let bytes = 0; end < start + to - from; end++) {
+      bytes += entryBytes(this.#entries[end]!)
+      if (bytes > maxBytes && end > start) break
+    }
+    return this.#entries.slice(start, end)
   }
 
+  /** @throws RAFT_STORAGE_MISMATCH if the log is compacted beyond the snapshot, so that a follower could never catch up */
   snapshot(): Snapshot {
+    if (this.#snapshot.index < this.#prevIndex)
+      throw new RaftError(
+        'RAFT_STORAGE_MISMATCH',
+        `the log is compacted up to entry ${this.#prevIndex}, but the snapshot ends at ${this.#snapshot.index}: call setSnapshot before compact`,
+      )
     return this.#snapshot
   }
 
@@ -62,14 +76,20 @@ export class MemoryRaftStorage implements RaftStorage {
 
   /**
    * Appends entries, overwriting the log from the first entry's index onward. Entries that are already compacted are
-   * ignored.
+   * ignored. The time does not depend on the length of the log.
    */
   append(entries: readonly Entry[]): void {
     const kept = entries.filter(({ index }) => index > this.#prevIndex)
     if (kept.length === 0) return
     const at = kept[0]!.index - this.#prevIndex - 1
-    assert(at <= this.#entries.length, 'appended entries must not leave a gap in the log')
-    this.#entries = [...this.#entries.slice(0, at), ...kept]
+    if (at > this.#entries.length)
+      throw new InvalidArgumentError(
+        'entries',
+        `must not leave a gap after entry ${this.lastIndex()}: store a Ready's snapshot before its entries`,
+      )
+
+    this.#entries.length = at
+    for (const entry of kept) this.#entries.push(entry)
   }
 
   /**
@@ -85,9 +105,10 @@ export class MemoryRaftStorage implements RaftStorage {
     return true
   }
 
-  /** Creates the snapshot that `snapshot()` returns from now on. `index` must be in the log. No entries are dropped. */
+  /** Creates the snapshot that `snapshot()` returns from now on, with a copy of `data`. `index` must be in the log. */
   setSnapshot(index: LogIndex, confState: ConfState, data: Uint8Array): Snapshot {
-    this.#snapshot = { index, term: this.term(index), confState, data }
+    checkBytes('data', data)
+    this.#snapshot = { index, term: this.term(index), confState, data: new Uint8Array(data) }
     return this.#snapshot
   }
 

@@ -2,6 +2,7 @@ import type { LogIndex, Term } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import type { Entry } from '../entry.ts'
 import { entriesBytes, limitEntries } from '../entry-bytes.ts'
+import { readyIgnoredError } from '../errors.ts'
 import type { RaftLogger } from '../logger.ts'
 import type { Snapshot } from '../message.ts'
 import { RaftError } from '../raft-error.ts'
@@ -251,6 +252,17 @@ export class RaftLog {
     if (!this.hasNextCommitted(allowUnstable)) return []
     const maxBytes = this.#maxApplyingBytes - this.#applyingBytes
     return this.slice(this.#applying + 1, this.#maxAppliable(allowUnstable) + 1, maxBytes)
+  }
+
+  /** Call when a write has been reported as durable. @throws RAFT_READY_IGNORED if the storage does not have it */
+  checkStored(snapshot: Snapshot | undefined): void {
+    if (snapshot !== undefined && this.#storage.firstIndex() <= snapshot.index)
+      throw readyIgnoredError(
+        `its snapshot at index ${snapshot.index} is not in the storage: store ready.snapshot, and restore the state machine from it`,
+      )
+    const stableIndex = this.unstable.offset - 1
+    if (this.unstable.snapshot === undefined && this.#storage.lastIndex() < stableIndex)
+      throw readyIgnoredError(`entry ${stableIndex} is not in the storage: store ready.entries first`)
   }
 
   /** Replaces the whole log with a snapshot, which counts as committed. */

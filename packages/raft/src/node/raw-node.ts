@@ -9,10 +9,10 @@ import type { Membership } from '../membership/membership.ts'
 import { appendThread, applyThread, type Message, type MessageType, newLocalMessage } from '../message.ts'
 import type { Progress } from '../progress/progress.ts'
 import { Raft } from '../raft.ts'
-import { RaftError } from '../raft-error.ts'
 import { type RaftDeps, type RaftOptions, raftDepsCheck, raftOptionsCheck } from '../raft-options.ts'
 import { expediteCommit, sendHeartbeat } from '../replication.ts'
 import type { RaftRole } from '../role.ts'
+import { checkPeerMessage, copyMessage } from './incoming-message.ts'
 
 /** A point-in-time copy of a node's state. */
 export interface RaftStatus {
@@ -32,25 +32,6 @@ export interface RaftStatus {
 }
 
 const noBytes = new Uint8Array(0)
-const localTypes: ReadonlySet<MessageType> = new Set<MessageType>([
-  'hup',
-  'beat',
-  'unreachable',
-  'snapshot-status',
-  'check-quorum',
-  'storage-append',
-  'storage-append-response',
-  'storage-apply',
-  'storage-apply-response',
-])
-const responseTypes: ReadonlySet<MessageType> = new Set<MessageType>([
-  'append-response',
-  'vote-response',
-  'heartbeat-response',
-  'unreachable',
-  'read-index-response',
-  'pre-vote-response',
-])
 
 const confChangeEntryTypeCheck = is.oneOf('conf-change', 'conf-change-v2')
 const replicationLimitsCheck = is.object({
@@ -88,6 +69,7 @@ export abstract class RawNode {
     return this.raft.core.log.lastIndex
   }
 
+  /** Advances the node's time. Call it at a fixed interval, such as 100 ms. */
   tick(): void {
     this.raft.tick()
   }
@@ -104,17 +86,24 @@ export abstract class RawNode {
     core.electionElapsed = Math.max(core.electionElapsed, Math.min(count, electionTicks - heartbeatTicks))
   }
 
-  /** Handles a message from another node. @throws RAFT_LOCAL_MESSAGE, RAFT_PEER_NOT_FOUND, RAFT_PROPOSAL_DROPPED */
+  /**
+   * Handles a message from another node. Messages may be lost, duplicated or reordered, but a forwarded proposal that
+   * arrives twice is applied twice.
+   * @throws RAFT_INVALID_MESSAGE, RAFT_LOCAL_MESSAGE, RAFT_PEER_NOT_FOUND, RAFT_PROPOSAL_DROPPED: the message is dropped
+   * @throws RAFT_LOG_REGRESSED: the node must stop
+   */
   step(message: Message): void {
-    const { type, from } = message
-    if (typeof from !== 'number' || typeof message.term !== 'number')
+    if (typeof message?.from !== 'number' || typeof message.term !== 'number')
       throw new InvalidArgumentError('message', 'must be a decoded Raft message')
-    const isFromStorage = from === appendThread || from === applyThread
-    if (localTypes.has(type) && !isFromStorage)
-      throw new RaftError('RAFT_LOCAL_MESSAGE', 'raft: cannot step raft local message')
-    if (responseTypes.has(type) && this.raft.core.progress(from) === undefined)
-      throw new RaftError('RAFT_PEER_NOT_FOUND', 'raft: cannot step as peer not found')
-    this.raft.step(message)
+    const { type, from, to } = message
+    const isFromStorage =
+      (type === 'storage-append-response' && from === appendThread) ||
+      (type === 'storage-apply-response' && from === applyThread)
+    if (isFromStorage && to === this.raft.core.id) this.raft.step(message)
+    else {
+      checkPeerMessage(this.raft.core, message)
+      this.#stepOwned(message)
+    }
   }
 
   /** Starts an election now instead of after the election timeout. */
@@ -122,7 +111,11 @@ export abstract class RawNode {
     this.#stepLocal('hup', {})
   }
 
-  /** @throws RAFT_PROPOSAL_DROPPED */
+  /**
+   * Proposes an entry. A follower forwards it to the leader. It can still be lost, so wait until it appears in
+   * `committedEntries`. The bytes are copied; see {@link RaftOptions.takeBuffers}.
+   * @throws RAFT_PROPOSAL_DROPPED
+   */
   propose(data: Uint8Array, context: Uint8Array = noBytes): void {
     checkBytes('data', data)
     checkBytes('context', context)
@@ -160,6 +153,7 @@ export abstract class RawNode {
    * `ReadState` with this `context`. The request can be lost, so the application must retry.
    */
   readIndex(context: Uint8Array): void {
+    checkBytes('context', context)
     const entry = { type: 'normal', term: 0, index: 0, data: context, context: noBytes } as const
     this.#stepLocal('read-index', { entries: [entry] })
   }
@@ -299,6 +293,10 @@ export abstract class RawNode {
   }
 
   #stepLocal(type: MessageType, fields: Partial<Message>): void {
-    this.raft.step(newLocalMessage(type, this.raft.core.id, fields))
+    this.#stepOwned(newLocalMessage(type, this.raft.core.id, fields))
+  }
+
+  #stepOwned(message: Message): void {
+    this.raft.step(this.raft.core.options.takeBuffers ? message : copyMessage(message))
   }
 }

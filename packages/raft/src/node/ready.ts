@@ -30,6 +30,7 @@ export interface Ready {
   readonly messages: readonly Message[]
   /**
    * True if the write must be synced before append and vote responses are sent. A new commit index alone needs no sync.
+   * A `snapshot` must be synced regardless.
    */
   readonly mustSync: boolean
 }

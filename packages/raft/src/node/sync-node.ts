@@ -1,22 +1,58 @@
 import { assert } from '@stratakv/core/internal'
+import type { ConfChange } from '../conf-change.ts'
+import type { ConfState } from '../conf-state.ts'
 import { entriesBytes } from '../entry-bytes.ts'
-import type { Message } from '../message.ts'
+import { readyIgnoredError } from '../errors.ts'
+import type { HardState, Message } from '../message.ts'
 import { newLocalMessage } from '../message.ts'
 import type { RaftDeps, RaftOptions } from '../raft-options.ts'
+import type { RaftStorage } from '../storage.ts'
 import { RawNode } from './raw-node.ts'
 import { type Ready, ReadyTracker, takeMessages, takeMessagesAfterAppend } from './ready.ts'
 
 /**
  * A node for an application that works sequentially: call `ready`, persist its contents, send its messages, apply its
  * entries, and call `advance`. The same entry may appear in both `entries` and `committedEntries` of a Ready.
+ *
+ * `startReplica` of `@stratakv/raft/replica` runs that loop for you.
+ *
+ * @example
+ * ```ts
+ * import { systemRandom } from '@stratakv/core'
+ * import { SyncNode } from '@stratakv/raft'
+ * import { DurableRaftStorage } from '@stratakv/raft/replica'
+ * import { eraftConfChangeCodec as confChangeCodec } from '@stratakv/raft/wire'
+ * import { createMemoryRaftLog } from '@stratakv/memory'
+ *
+ * const log = createMemoryRaftLog()
+ * const storage = await DurableRaftStorage.open(log, { id: 1, voters: [1] })
+ * const node = new SyncNode(
+ *   { storage, confChangeCodec, random: systemRandom() },
+ *   { id: 1, electionTicks: 10, heartbeatTicks: 1 },
+ * )
+ * node.campaign()
+ * while (node.hasReady) {
+ *   const ready = node.ready()
+ *   await storage.persist(ready)
+ *   for (const { index, data } of ready.committedEntries) console.log(index, data)
+ *   node.advance()
+ *   if (ready.softState?.role === 'leader') node.propose(Uint8Array.of(42))
+ * }
+ * ```
  */
 export class SyncNode extends RawNode {
   readonly #tracker: ReadyTracker
   /** Self-addressed messages that `advance` steps. `undefined` if no Ready is outstanding. */
   #stepsOnAdvance: Message[] | undefined
+  readonly #storage: RaftStorage
+  /** The outstanding Ready's hard state, if it must be synced. */
+  #hardState: HardState | undefined
+  /** The outstanding Ready's membership changes that the application has not applied yet. */
+  #confChangeCount = 0
 
   constructor(deps: RaftDeps, options: RaftOptions) {
     super(deps, options)
+    this.#storage = deps.storage
     this.#tracker = new ReadyTracker(this.raft.core, true)
   }
 
@@ -45,13 +81,33 @@ export class SyncNode extends RawNode {
     if (committedEntries.length > 0) {
       this.#stepsOnAdvance.push(newLocalMessage('storage-apply-response', core.id, { entries: committedEntries }))
     }
+
+    this.#hardState = changes.mustSync ? changes.hardState : undefined
+    this.#confChangeCount = committedEntries.filter(({ type }) => type !== 'normal').length
     this.#tracker.accept(changes, entriesBytes(committedEntries))
     return { ...changes, messages }
   }
 
-  /** Reports that the application has processed the last Ready. */
+  override applyConfChange(change: ConfChange): ConfState {
+    this.#confChangeCount--
+    return super.applyConfChange(change)
+  }
+
+  /**
+   * Reports that the application has processed the last Ready.
+   * @throws RAFT_READY_IGNORED if the storage lacks its snapshot, entries, term or vote, or `applyConfChange` was not
+   * called for one of its membership changes
+   */
   advance(): void {
     assert(this.#stepsOnAdvance !== undefined, 'ready() must be called before advance()')
+    if (this.#confChangeCount > 0)
+      throw readyIgnoredError('applyConfChange was not called for a committed membership change')
+    if (this.#hardState !== undefined) {
+      const { term, vote } = this.#storage.initialState().hardState
+      if (term !== this.#hardState.term || vote !== this.#hardState.vote)
+        throw readyIgnoredError('its term and vote are not in the storage: store ready.hardState first')
+    }
+
     const messages = this.#stepsOnAdvance
     this.#stepsOnAdvance = undefined
     for (const message of messages) this.raft.step(message)

@@ -88,6 +88,14 @@ export function decodeMessage(record: Uint8Array): Message {
   }
 }
 
+export function encodeSnapshot(snapshot: Snapshot): Uint8Array {
+  return eraftpb.Snapshot.encode(snapshotToProto(snapshot))
+}
+
+export function decodeSnapshot(record: Uint8Array): Snapshot {
+  return snapshotFromProto(eraftpb.Snapshot.decode(record))
+}
+
 function snapshotToProto({ index, term, confState, data }: Snapshot): eraftpb.Snapshot {
   return eraftpb.Snapshot.create({
     data,

@@ -23,9 +23,9 @@ export function createRaftNode(
       maxMessageBytes,
       maxInflightCount,
       maxApplyingBytes,
-      checkQuorum: true,
-      preVote: true,
-      stepDownOnRemoval: true,
+      // The store limits the proposals of all its regions together.
+      maxUncommittedBytes: Number.POSITIVE_INFINITY,
+      takeBuffers: true,
       reportCommit: true,
       skipBroadcastCommit: true,
       avoidSplitVotes: true,

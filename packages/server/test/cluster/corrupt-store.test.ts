@@ -98,3 +98,33 @@ it('a store does not send corrupt data in a snapshot', async () => {
   expect(pairs[0]!.value.equals((await first.raw.get(pairs[0]!.key))!)).toBe(true)
   expect(await second.store.engine.get('default', new TextEncoder().encode(`z${pairs[0]!.key}`))).toBeUndefined()
 })
+
+it('a store whose Raft log has lost an acknowledged entry cannot form a majority with one that never had it', async () => {
+  await using directory = await temporaryDirectory()
+  await using pd = await PlacementDriverNode.open({ config: { ...inMemory, 'schedule.leader-schedule-limit': 0 } })
+  const { address } = await pd.serve()
+  const start = async (name: string) => {
+    const config = { ...anyPorts, ...fastReplication, 'pd.endpoints': [address] }
+    const node = await StorageNode.open({ defaultApiVersion: 1, dataDir: join(directory.path, name), config })
+    await node.serve()
+    await becomesVoter(node)
+    return node
+  }
+  await using leader = await start('leader')
+  await using damaged = await start('damaged')
+  await (await start('lagging')).close()
+  await leader.raw.put('key', 'acknowledged by two')
+  await Promise.all([leader.close(), damaged.close()])
+
+  const path = join(directory.path, 'damaged/raft-engine/0000000000000001.raftlog')
+  const bytes = await readFile(path)
+  bytes[bytes.indexOf('acknowledged by two')]! ^= 1
+  await writeFile(path, bytes)
+  await expect(start('damaged')).rejects.toThrow(/replace that replica: it has lost votes or acknowledged entries/)
+  expect(bytes.equals(await readFile(path))).toBe(true)
+
+  const restarted = await Promise.all([start('lagging'), start('leader')])
+  await using lagging = restarted[0]
+  await using _leader = restarted[1]
+  await expect.poll(async () => Buffer.from((await lagging.raw.get('key'))!).toString()).toBe('acknowledged by two')
+})

@@ -1,0 +1,288 @@
+import {
+  ClosedError,
+  type Instant,
+  InvalidArgumentError,
+  type LogIndex,
+  MiB,
+  type Term,
+  type Timer,
+} from '@stratakv/core'
+import { checkArgument, checkBytes, is } from '@stratakv/core/internal'
+import type { NodeId } from '../conf-state.ts'
+import type { Entry } from '../entry.ts'
+import type { Message, Snapshot } from '../message.ts'
+import { invalidMessageError } from '../node/incoming-message.ts'
+import { SyncNode } from '../node/sync-node.ts'
+import { RaftError } from '../raft-error.ts'
+import { eraftConfChangeCodec } from '../wire/conf-change-codec.ts'
+import type { DurableRaftStorage } from './durable-storage.ts'
+import { GroupCodec } from './group-codec.ts'
+import { expireCalls, type PendingCall, PendingReads } from './pending-reads.ts'
+import type { Replica, ReplicaDeps, ReplicaOptions } from './replica.ts'
+
+const electionTicks = 10
+/** As in TiKV. */
+const purgeIntervalMs = 10_000
+/** Bounds the memory of the log if the commands are large. */
+const maxBytesBetweenSnapshots = MiB(64)
+/** A snapshot whose `send` never settles counts as lost after this time. */
+const snapshotTimeoutMs = 60_000
+
+/**
+ * Drives a {@link SyncNode}. Calls, messages and ticks only change the node; one loop at a time handles its Readies.
+ *
+ * Proposals are not forwarded to the leader, because a transport that duplicates messages would have them applied twice.
+ * A proposal is thus identified by its index and term.
+ */
+export class ReplicaDriver<Result> implements Replica<Result> {
+  readonly #storage: DurableRaftStorage
+  readonly #deps: Required<ReplicaDeps<Result>>
+  readonly #options: Required<ReplicaOptions>
+  readonly #node: SyncNode
+  readonly #codec: GroupCodec
+  readonly #reads: PendingReads
+  /** Commands that are not in the log yet. */
+  readonly #queued = new Set<PendingCall<Result> & { readonly command: Uint8Array }>()
+  readonly #proposed = new Map<LogIndex, PendingCall<Result> & { readonly term: Term }>()
+  readonly #snapshotDeadlines = new Map<NodeId, Instant>()
+  #appliedIndex: LogIndex
+  #bytesSinceSnapshot = 0
+  /** Set when the log engine cannot free its old files before this log is compacted. */
+  #needsCompaction = false
+  #nextPurgeAt: Instant
+  #lastSendError: unknown
+  #timer: Timer
+  #polling: Promise<void> | undefined
+  #purging: Promise<void> | undefined
+  #isStopped = false
+
+  constructor(storage: DurableRaftStorage, deps: Required<ReplicaDeps<Result>>, options: Required<ReplicaOptions>) {
+    const { clock, random } = deps
+    const { index, confState } = storage.snapshot()
+    this.#storage = storage
+    this.#deps = deps
+    this.#options = options
+    this.#appliedIndex = index
+    this.#codec = new GroupCodec(options.regionId, confState.voters)
+    this.#reads = new PendingReads(random)
+    this.#node = new SyncNode(
+      { storage, random, confChangeCodec: eraftConfChangeCodec },
+      { id: options.id, electionTicks, heartbeatTicks: 1, avoidSplitVotes: true, takeBuffers: true },
+    )
+
+    if (confState.voters.length === 1) this.#node.campaign()
+    this.#nextPurgeAt = clock.now() + purgeIntervalMs
+    this.#timer = clock.after(0, () => this.#tick())
+  }
+
+  get leader(): NodeId | undefined {
+    return this.#isStopped || this.#node.leader === 0 ? undefined : this.#node.leader
+  }
+
+  async propose(command: Uint8Array): Promise<Result> {
+    checkBytes('command', command)
+    if (command.length === 0) throw new InvalidArgumentError('command', 'must not be empty')
+    return this.#call<Result>((call) => this.#queued.add({ ...call, command: new Uint8Array(command) }))
+  }
+
+  async read<Value>(query: () => Value): Promise<Value> {
+    checkArgument('query', query, is.function)
+    await this.#call<void>((call) => this.#reads.add(call))
+    return query()
+  }
+
+  receive(bytes: Uint8Array): void {
+    checkBytes('message', bytes)
+    if (this.#isStopped) return
+    const message = this.#codec.decode(new Uint8Array(bytes))
+    if (message.type === 'propose' || !this.#storage.snapshot().confState.voters.includes(message.from))
+      throw invalidMessageError('no replica of this group has sent it')
+
+    try {
+      this.#node.step(message)
+    } catch (error) {
+      if (error instanceof RaftError && error.code === 'RAFT_INVALID_MESSAGE') throw error
+      this.#fail(error)
+    }
+    this.#schedulePoll()
+  }
+
+  async close(): Promise<void> {
+    this.#stop(undefined)
+    await Promise.all([this.#polling, this.#purging])
+  }
+
+  #call<Value>(register: (call: PendingCall<Value>) => void): Promise<Value> {
+    if (this.#isStopped) throw new ClosedError('the replica')
+    return new Promise((resolve, reject) => {
+      register({ deadline: this.#deps.clock.now() + this.#options.timeoutMs, resolve, reject })
+      this.#schedulePoll()
+    })
+  }
+
+  #tick(): void {
+    const { clock } = this.#deps
+    const now = clock.now()
+    this.#timer = clock.after(this.#options.heartbeatIntervalMs, () => this.#tick())
+    this.#node.tick()
+    this.#reads.retry()
+
+    const reason = `no majority has responded within ${this.#options.timeoutMs} ms`
+    const cause = this.#lastSendError
+    const timeoutError = () => new RaftError('RAFT_TIMEOUT', reason, { cause })
+    this.#reads.expire(now, timeoutError)
+    expireCalls(this.#queued, now, timeoutError)
+    expireCalls(this.#proposed, now, () => outcomeUnknownError(reason, cause))
+    for (const [id, deadline] of this.#snapshotDeadlines) if (deadline <= now) this.#reportSnapshot(id, false)
+
+    if (now >= this.#nextPurgeAt) this.#purging = this.#purge().catch((error) => this.#fail(error))
+    this.#schedulePoll()
+  }
+
+  async #purge(): Promise<void> {
+    const { log, clock } = this.#deps
+    this.#nextPurgeAt = Number.POSITIVE_INFINITY
+    this.#needsCompaction = (await log.purge()).includes(this.#options.regionId)
+    this.#nextPurgeAt = clock.now() + purgeIntervalMs
+  }
+
+  #schedulePoll(): void {
+    this.#polling ??= this.#poll()
+  }
+
+  async #poll(): Promise<void> {
+    // Lets concurrent calls share a Ready.
+    await undefined
+    try {
+      while (!this.#isStopped) {
+        this.#submitCalls()
+        if (this.#isSnapshotDue) await this.#takeSnapshot()
+        else if (this.#node.hasReady) await this.#handleReady()
+        else break
+      }
+    } catch (error) {
+      this.#fail(error)
+    }
+    this.#polling = undefined
+  }
+
+  #submitCalls(): void {
+    const node = this.#node
+    if (node.leader === 0) return
+    const context = this.#reads.takeRequest()
+    if (context !== undefined) node.readIndex(context)
+
+    if (this.#queued.size === 0) return
+    const calls = [...this.#queued]
+    this.#queued.clear()
+    let index = node.lastIndex
+    try {
+      if (node.role !== 'leader') throw new RaftError('RAFT_NOT_LEADER', `replica ${node.leader} is the leader`)
+      node.proposeAll(calls.map(({ command }) => command))
+    } catch (error) {
+      for (const { reject } of calls) reject(error)
+      return
+    }
+    for (const call of calls) {
+      // Another replica may still have the entry of an earlier term at this index, and commit it.
+      this.#takeProposed(++index)?.reject(outcomeUnknownError('the leader has changed'))
+      this.#proposed.set(index, { ...call, term: node.term })
+    }
+  }
+
+  async #handleReady(): Promise<void> {
+    const ready = this.#node.ready()
+    await this.#storage.persist(ready)
+    if (this.#isStopped) return
+
+    for (const message of ready.messages) void this.#send(message)
+    if (ready.snapshot !== undefined) this.#restore(ready.snapshot)
+    for (const entry of ready.committedEntries) this.#apply(entry)
+    for (const state of ready.readStates) this.#reads.confirm(state)
+    this.#reads.onApplied(this.#appliedIndex)
+    this.#node.advance()
+  }
+
+  async #send(message: Message): Promise<void> {
+    const { to, type } = message
+    if (type === 'snapshot') this.#snapshotDeadlines.set(to, this.#deps.clock.now() + snapshotTimeoutMs)
+    let isSent = true
+    try {
+      await this.#deps.send(to, this.#codec.encode(message))
+    } catch (error) {
+      isSent = false
+      this.#lastSendError = error
+      this.#node.reportUnreachable(to)
+    }
+    if (type === 'snapshot') this.#reportSnapshot(to, isSent)
+  }
+
+  /** Either way the leader probes the follower next, and sends another snapshot if this one has not arrived. */
+  #reportSnapshot(to: NodeId, isSent: boolean): void {
+    this.#snapshotDeadlines.delete(to)
+    this.#node.reportSnapshot(to, isSent)
+  }
+
+  #restore({ index, data }: Snapshot): void {
+    this.#deps.machine.restore(data)
+    this.#appliedIndex = index
+    this.#bytesSinceSnapshot = 0
+    expireCalls(this.#proposed, Number.POSITIVE_INFINITY, () => outcomeUnknownError('the leader has changed'))
+  }
+
+  #apply({ index, term, data }: Entry): void {
+    // Each leader begins its term with an empty entry.
+    const result = data.length > 0 ? this.#deps.machine.apply(data) : undefined
+    this.#appliedIndex = index
+    this.#bytesSinceSnapshot += data.length
+
+    const call = this.#takeProposed(index)
+    if (call?.term === term) call.resolve(result as Result)
+    else call?.reject(new RaftError('RAFT_NOT_LEADER', 'a new leader has discarded the command'))
+  }
+
+  #takeProposed(index: LogIndex) {
+    const call = this.#proposed.get(index)
+    this.#proposed.delete(index)
+    return call
+  }
+
+  get #isSnapshotDue(): boolean {
+    const entryCount = this.#appliedIndex - this.#storage.snapshot().index
+    if (entryCount === 0) return false
+    return (
+      this.#needsCompaction ||
+      entryCount >= this.#options.snapshotEntryCount ||
+      this.#bytesSinceSnapshot >= maxBytesBetweenSnapshots
+    )
+  }
+
+  #takeSnapshot(): Promise<void> {
+    this.#needsCompaction = false
+    this.#bytesSinceSnapshot = 0
+    return this.#storage.saveSnapshot(
+      this.#appliedIndex,
+      this.#storage.snapshot().confState,
+      this.#deps.machine.snapshot(),
+    )
+  }
+
+  #fail(error: unknown): void {
+    if (this.#isStopped) return
+    this.#stop(error)
+    this.#deps.onError(error)
+  }
+
+  #stop(cause: unknown): void {
+    this.#isStopped = true
+    this.#timer.cancel()
+    const closedError = () => new ClosedError('the replica')
+    this.#reads.expire(Number.POSITIVE_INFINITY, closedError)
+    expireCalls(this.#queued, Number.POSITIVE_INFINITY, closedError)
+    expireCalls(this.#proposed, Number.POSITIVE_INFINITY, () => outcomeUnknownError('the replica has stopped', cause))
+  }
+}
+
+function outcomeUnknownError(reason: string, cause?: unknown): RaftError {
+  return new RaftError('RAFT_OUTCOME_UNKNOWN', `the command may or may not take effect: ${reason}`, { cause })
+}

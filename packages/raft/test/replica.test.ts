@@ -1,0 +1,230 @@
+import {
+  ClosedError,
+  concatBytes,
+  InvalidArgumentError,
+  KiB,
+  type Random,
+  randomBelow,
+  seededRandom,
+  sleep,
+} from '@stratakv/core'
+import { createMemoryDisk, createMemoryRaftLog, type MemoryDisk } from '@stratakv/memory'
+import { openRaftEngine } from '@stratakv/raft-engine'
+import { forSeeds, simulatedClock } from '@stratakv/testkit'
+import { InterceptedFileSystem } from '@stratakv/testkit/internal'
+import { describe, expect, it } from 'vitest'
+import {
+  type Replica,
+  type ReplicaDeps,
+  type ReplicaOptions,
+  type StateMachine,
+  startReplica,
+} from '../src/replica/index.ts'
+import { text } from './group.ts'
+
+const voters = [1, 2, 3]
+
+/** A list of the applied commands. Each result is the command's position. */
+class History implements StateMachine<number> {
+  commands: string[] = []
+  restoreCount = 0
+
+  apply(command: Uint8Array): number {
+    const position = this.commands.push(Buffer.from(command).toString()) - 1
+    command.fill(0)
+    return position
+  }
+
+  snapshot(): Uint8Array {
+    return text(JSON.stringify(this.commands))
+  }
+
+  restore(data: Uint8Array): void {
+    this.commands = JSON.parse(Buffer.from(data).toString())
+    this.restoreCount++
+  }
+}
+
+/** Replicas on Raft Engine and slow disks, with a network that loses, duplicates and reorders messages. */
+class Cluster {
+  readonly clock = simulatedClock()
+  readonly members = new Map<number, { replica: Replica<number>; machine: History; disk: MemoryDisk }>()
+  readonly machines: History[] = []
+  readonly errors: unknown[] = []
+  isolated = 0
+  readonly #random: Random
+
+  constructor(random: Random) {
+    this.#random = random
+  }
+
+  /** Starts a replica, after a power failure if it is running. */
+  async start(id: number, newDisk?: MemoryDisk): Promise<void> {
+    const { clock } = this
+    const random = this.#random
+    const old = this.members.get(id)
+    const disk = newDisk ?? old?.disk.cloneAfterPowerFailure(random) ?? createMemoryDisk({ random })
+    void old?.replica.close()
+
+    const fileSystem = new InterceptedFileSystem(disk, async ({ operation }, run) => {
+      if (operation === 'sync') await sleep(clock, randomBelow(random, 20))
+      return run()
+    })
+    const send = (to: number, message: Uint8Array) => {
+      if (this.isolated === id || this.isolated === to) throw new Error('unreachable')
+      for (let copies = [0, 2][randomBelow(random, 20)] ?? 1; copies > 0; copies--)
+        clock.after(randomBelow(random, copies === 2 ? 3000 : 20), () => this.members.get(to)?.replica.receive(message))
+    }
+    const machine = new History()
+    const log = await clock.settle(
+      openRaftEngine({ fileSystem, clock }, { directory: '/log', targetFileSize: KiB(8), purgeThreshold: KiB(16) }),
+      1000,
+    )
+    const deps = { log, machine, send, clock, random, onError: (error: unknown) => this.errors.push(error) }
+    const replica = await clock.settle(startReplica(deps, { id, voters, snapshotEntryCount: 5 }), 1000)
+    this.members.set(id, { replica, machine, disk })
+    this.machines.push(machine)
+  }
+
+  read(id: number): Promise<string[]> {
+    const { replica, machine } = this.members.get(id)!
+    return replica.read(() => [...machine.commands])
+  }
+}
+
+it('commands and reads are linearizable under power failures and partitions', { tags: 'slow' }, async () => {
+  let installedCount = 0
+  await forSeeds(40, async (_seed, random) => {
+    const cluster = new Cluster(random)
+    const anyId = () => 1 + randomBelow(random, 3)
+    for (const id of voters) await cluster.start(id)
+    const positions = new Map<string, number>()
+    const rejected: string[] = []
+    const reads: { minLength: number; seen: string[] }[] = []
+    let knownLength = 0
+
+    for (let step = 0; step < 1000; step++) {
+      const command = `${step}`
+      const minLength = knownLength
+      cluster.members
+        .get(anyId())!
+        .replica.propose(text(command))
+        .then(
+          (position) => {
+            positions.set(command, position)
+            knownLength = Math.max(knownLength, position + 1)
+          },
+          ({ code }) => code === 'RAFT_OUTCOME_UNKNOWN' || rejected.push(command),
+        )
+      cluster.read(anyId()).then(
+        (seen) => {
+          reads.push({ minLength, seen })
+          knownLength = Math.max(knownLength, seen.length)
+        },
+        ({ code }) => expect(['RAFT_TIMEOUT', 'CORE_CLOSED']).toContain(code),
+      )
+      await cluster.clock.advance(randomBelow(random, 100))
+      if (randomBelow(random, 50) === 0) cluster.isolated = randomBelow(random, 5)
+      if (randomBelow(random, 50) === 0) await cluster.start(anyId())
+    }
+
+    cluster.isolated = 0
+    await cluster.clock.advance(10_000)
+    const [final, ...others] = await cluster.clock.settle(Promise.all(voters.map((id) => cluster.read(id))), 5000)
+    expect([cluster.errors, others]).toEqual([[], [final, final]])
+    expect(new Set(final).size).toBe(final!.length)
+    expect([...positions].filter(([command, position]) => final![position] !== command)).toEqual([])
+    expect(rejected.filter((command) => final!.includes(command))).toEqual([])
+    expect(
+      reads.filter(({ minLength, seen }) => seen.length < minLength || seen.some((each, at) => each !== final![at])),
+    ).toEqual([])
+    expect(Math.min(positions.size, reads.length)).toBeGreaterThan(50)
+    installedCount += cluster.machines.filter(({ restoreCount }) => restoreCount > 1).length
+  })
+  expect(installedCount).toBeGreaterThan(0)
+})
+
+it('a follower that has lost its directory stops', async () => {
+  const random = seededRandom(1)
+  const cluster = new Cluster(random)
+  for (const id of voters) await cluster.start(id)
+  await cluster.clock.advance(5000)
+
+  await cluster.start((cluster.members.get(1)!.replica.leader! % 3) + 1, createMemoryDisk({ random }))
+  await cluster.clock.advance(1000)
+  expect(cluster.errors).toMatchObject([{ code: 'RAFT_LOG_REGRESSED' }])
+})
+
+describe('a mistake', () => {
+  async function start(deps: Partial<ReplicaDeps<unknown>> = {}, options: Partial<ReplicaOptions> = {}) {
+    const clock = simulatedClock()
+    const errors: unknown[] = []
+    const sent = new Map<number, Uint8Array>()
+    const replica = await startReplica(
+      {
+        log: createMemoryRaftLog(),
+        machine: new History(),
+        clock,
+        send: (to, message) => sent.set(to, message),
+        onError: (error) => errors.push(error),
+        ...deps,
+      },
+      { id: 1, voters: [1], ...options },
+    )
+    return { replica, clock, errors, sent }
+  }
+
+  it.each([{ id: 2, voters }, { voters: [1] }])('with the log of another replica is rejected: %o', async (options) => {
+    const log = createMemoryRaftLog()
+    await (await start({ log }, { voters })).replica.close()
+    await expect(start({ log }, options)).rejects.toHaveProperty('code', 'RAFT_STORAGE_MISMATCH')
+  })
+
+  it.each([{ voters: [] }, { voters: [2, 3] }, { voters: [1, 1, 2] }, { id: 0 }])(
+    'in the options is rejected: %o',
+    async (options) => {
+      await expect(start({}, options)).rejects.toThrow(InvalidArgumentError)
+    },
+  )
+
+  it('in the transport is rejected', async () => {
+    const { clock, sent } = await start({}, { voters })
+    await clock.advance(3000)
+    const message = sent.get(2)!
+    const { replica } = await start({}, { id: 2, voters })
+    replica.receive(message)
+
+    const invalid = expect.objectContaining({ code: 'RAFT_INVALID_MESSAGE' })
+    for (const wrong of [
+      sent.get(3)!,
+      message.subarray(0, -2),
+      concatBytes(message, message),
+      text(Buffer.from(message).toString()),
+    ])
+      expect(() => replica.receive(wrong)).toThrow(invalid)
+    const { replica: ofOtherVoters } = await start({}, { id: 2, voters: [1, 2] })
+    expect(() => ofOtherVoters.receive(message)).toThrow(invalid)
+  })
+
+  it('in send is the cause of the timeout', async () => {
+    const cause = new TypeError('a typo')
+    const { replica, clock } = await start({ send: () => Promise.reject(cause) }, { voters })
+    await expect(clock.settle(replica.propose(text('a')), 6000)).rejects.toMatchObject({ code: 'RAFT_TIMEOUT', cause })
+  })
+
+  it('in apply stops the replica', async () => {
+    const { replica, clock, errors } = await start({ machine: Object.assign(new History(), { apply: async () => {} }) })
+    await expect(replica.propose(text('a'))).rejects.toHaveProperty('code', 'RAFT_OUTCOME_UNKNOWN')
+    await expect(replica.read(() => {})).rejects.toThrow(ClosedError)
+    expect(errors).toEqual([expect.any(InvalidArgumentError)])
+    clock.assertIdle()
+  })
+
+  it('in restore is noticed', async () => {
+    const log = createMemoryRaftLog()
+    const { replica } = await start({ log }, { snapshotEntryCount: 1 })
+    for (const command of 'ab') await replica.propose(text(command))
+    await replica.close()
+    await expect(start({ log, machine: Object.assign(new History(), { restore() {} }) })).rejects.toThrow(/whole state/)
+  })
+})
