@@ -24,6 +24,13 @@ export const modules = [
     what: 'checksums and keys, without SIMD',
     flags: ['--disable', 'simd'],
   },
+  {
+    name: 'crc32-fold',
+    entry: 'assembly/crc32-fold.ts',
+    bytes: 'crc32FoldBytes',
+    what: 'CRC-32 of long inputs',
+    flags: ['--importMemory', '--enable', 'simd'],
+  },
   { name: 'lz4', entry: 'assembly/lz4.ts', bytes: 'lz4Bytes', what: 'LZ4', flags: ['--importMemory'] },
   { name: 'key-batches', entry: 'assembly/key-batches.ts', bytes: 'keyBatchBytes', what: 'batches of keys', flags: [] },
 ]
@@ -36,7 +43,7 @@ export async function generate({ entry, bytes, what, flags }) {
       ...[entry, '--outFile', 'kernels.wasm', '--baseDir', packageDirectory, ...flags],
       // The kernels need no allocator and no garbage collector. assembly/layout.ts divides the memory; the arena begins after it and can
       // grow.
-      ...['-O3', '--converge', '--noAssert', '--runtime', 'stub', '--memoryBase', '81920', '--initialMemory', '2'],
+      ...['-O3', '--converge', '--noAssert', '--runtime', 'stub', '--memoryBase', '98304', '--initialMemory', '2'],
     ],
     { writeFile: (_name, contents) => (binary = contents) },
   )

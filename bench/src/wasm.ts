@@ -38,6 +38,7 @@ export const wasmBench: Bench = {
     for (const [label, length] of [
       ['64B', 64],
       ['256B', 256],
+      ['16KiB', 16384],
       ['64KiB', 65536],
     ] as const) {
       const inputs = randomInputs(length, random)

@@ -76,7 +76,7 @@ function slice(tables: usize, pointer: usize, end: usize, register: u32): u32 {
  * (the next word) to `flips4`. At 256 bytes this is twice as fast as slicing-by-16, and it uses less cache. (See
  * Russell, "Chorba: A novel CRC32 implementation", 2024, arXiv:2412.16398.)
  *
- * SIMD gave no speedup: its shifts are no cheaper, and moving bits between lanes cancels out the remaining gain.
+ * With SIMD, long inputs are first reduced by crc32-fold.ts.
  */
 export function crc32(pointer: usize, length: u32, seed: u32): u32 {
   const end = pointer + length

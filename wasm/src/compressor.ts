@@ -19,7 +19,7 @@ const minDirectTailBytes = 4096
 /** Options of {@link createCompressor}. */
 export interface CompressorOptions {
   /**
-   * WebAssembly memory limit in bytes, at least 128 KiB. Default: 8 MiB. A call needs 80 KiB plus space for its input
+   * WebAssembly memory limit in bytes, at least 128 KiB. Default: 8 MiB. A call needs 96 KiB plus space for its input
    * and output. A call that exceeds the limit falls back to the much slower TypeScript implementation.
    */
   readonly maxMemoryBytes?: number
@@ -31,6 +31,16 @@ const compressorOptionsCheck = is.options<CompressorOptions>({ maxMemoryBytes: i
  * Creates an LZ4 compressor for JavaScript byte arrays. It copies each input into its own WebAssembly memory, which
  * grows as needed, and copies the result back out. Its output is identical to that of `Kernels` and of the TypeScript
  * reference implementation. Results of up to 1 KiB are views into a shared 16 KiB slab.
+ * @example
+ * ```ts
+ * import { createCompressor } from '@stratakv/wasm'
+ *
+ * const compressor = createCompressor()
+ * const raw = new Uint8Array(1000)
+ * const block = compressor.compress(raw)
+ * // A block does not record its uncompressed length.
+ * console.log(block.length, compressor.decompress(block, raw.length).length) // 14 1000
+ * ```
  */
 export function createCompressor(options: CompressorOptions = {}): Compressor {
   checkArgument('options', options, compressorOptionsCheck)

@@ -2,7 +2,7 @@ import { kernelBytes } from './gen/kernels.ts'
 import { scalarKernelBytes } from './gen/scalar-kernels.ts'
 import { webAssembly } from './web-assembly.ts'
 
-/** A build of the kernels. All builds give the same results, and differ only in the speed of CRC-32C. */
+/** A build of the kernels. All builds give the same results, and differ only in the speed of CRC-32 and CRC-32C. */
 interface KernelVariant {
   readonly name: 'simd' | 'scalar'
   /** Why the SIMD kernels are not in use, in one line. */

@@ -1,7 +1,8 @@
 import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
+import { createFoldedCrc32, type FoldedCrc32, minCrc32FoldBytes } from './crc32-fold.ts'
 import { KernelMemoryError, MemcomparableError } from './errors.ts'
 import { lz4Bytes } from './gen/lz4.ts'
-import { supportedKernelBytes } from './kernel-variant.ts'
+import { kernelVariant, supportedKernelBytes } from './kernel-variant.ts'
 import { allocateLinearMemory, trackLinearMemory } from './linear-memories.ts'
 import { assertAcceleration, checkPlausibleLength, lz4CompressBound } from './lz4-block.ts'
 import { decompressOrThrow, instantiateLz4, type Lz4Kernels } from './lz4-kernels.ts'
@@ -48,8 +49,8 @@ export interface KernelsOptions {
 }
 
 /**
- * An instance of the WASM kernels: the checksum, key encoding and LZ4 routines. The first 80 KiB of its linear memory
- * are reserved for lookup tables and for an 11 KiB scratch buffer through which JavaScript byte arrays are copied. The
+ * An instance of the WASM kernels: the checksum, key encoding and LZ4 routines. The first 96 KiB of its linear memory
+ * are reserved for lookup tables and for a 27 KiB scratch buffer through which JavaScript byte arrays are copied. The
  * rest is an arena that the caller manages. Calls are synchronous and stateless. The memory is freed when the instance
  * is garbage-collected.
  *
@@ -69,7 +70,7 @@ export interface Kernels {
   reserveArena(arenaBytes: number): void
 
   /**
-   * Checksums of JavaScript byte arrays, which are copied into the memory 11 KiB at a time. Seeds and results are as in
+   * Checksums of JavaScript byte arrays, which are copied into the memory 27 KiB at a time. Seeds and results are as in
    * core's `Checksum`.
    */
   crc32(data: Uint8Array, seed?: number): number
@@ -114,6 +115,16 @@ const kernelsOptionsCheck = is.options<KernelsOptions>({ maxMemoryBytes: is.nonN
  * Creates the kernels, compiling them synchronously in well under a millisecond. On the main thread, browsers allow
  * synchronous compilation only for modules of a few KiB; the kernels are small enough. {@link loadKernels} has no such
  * limit.
+ * @example
+ * ```ts
+ * import { createKernels } from '@stratakv/wasm'
+ *
+ * const kernels = createKernels()
+ * kernels.reserveArena(1024)
+ * const arena = kernels.view().subarray(kernels.arenaStart)
+ * const { written } = new TextEncoder().encodeInto('123456789', arena)
+ * console.log(kernels.crc32At(kernels.arenaStart, written).toString(16)) // cbf43926
+ * ```
  */
 export function createKernels(options: KernelsOptions = {}): Kernels {
   checkArgument('options', options, kernelsOptionsCheck)
@@ -163,6 +174,11 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
     lz4Kernels ??= instantiateLz4(lz4Module(), memory)
     return lz4Kernels
   }
+  const minFoldBytes = kernelVariant().name === 'simd' ? minCrc32FoldBytes : Number.POSITIVE_INFINITY
+  let foldedCrc32: FoldedCrc32 = (...args) => {
+    foldedCrc32 = createFoldedCrc32({ memory, view, scratchStart, scratchBytes, crc32 })
+    return foldedCrc32(...args)
+  }
   const checksumInChunks = (kernel: KernelExports['crc32'], data: Uint8Array, seed: number): number => {
     let result = seed
     for (let at = 0; at < data.length; at += scratchBytes) {
@@ -190,6 +206,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
     crc32(data, seed = 0) {
       checkBytes('data', data)
       checkArgument('seed', seed, is.anyNumber)
+      if (data.length >= minFoldBytes) return foldedCrc32(data, data.length, seed)
       if (data.length > scratchBytes) return checksumInChunks(crc32, data, seed)
       view().set(data, scratchStart)
       return crc32(scratchStart, data.length, seed) >>> 0
@@ -214,6 +231,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
     },
     crc32At(pointer, length, seed = 0) {
       assertInBounds(pointer, length)
+      if (length >= minFoldBytes) return foldedCrc32(pointer, length, seed)
       return crc32(pointer, length, seed) >>> 0
     },
     crc32cAt(pointer, length, seed = 0) {

@@ -26,6 +26,13 @@ export function encodedLength(keyLength: number): number {
  *
  * Allocation dominates the cost. V8 allocates arrays over 64 bytes (keys over 55 bytes) off-heap, which is ten times
  * slower.
+ * @example
+ * ```ts
+ * import { decodeBytes, encodeBytes } from '@stratakv/wasm'
+ *
+ * const encoded = encodeBytes(Uint8Array.of(0x61)) // 61 00 00 00 00 00 00 00 F8
+ * console.log(decodeBytes(encoded).key) // 61
+ * ```
  */
 export function encodeBytes(key: Uint8Array): Uint8Array {
   checkBytes('key', key)

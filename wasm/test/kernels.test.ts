@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib'
 import { AssertionError } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
 import fc from 'fast-check'
@@ -26,15 +27,34 @@ describe('kernels', () => {
     )
   })
 
+  it("match zlib's CRC-32 on long inputs at any alignment, which they leave unchanged", () => {
+    const kernels = createKernels()
+    const data = Buffer.from(Array.from({ length: 70_000 }, (_, at) => Math.imul(at * at, 0x9e3779b1) >>> 24))
+    kernels.reserveArena(data.length)
+    kernels.view().set(data, kernels.arenaStart)
+    fc.assert(
+      fc.property(fc.nat(64), fc.nat(69_000), fc.nat(0xffffffff), (start, length, seed) => {
+        const part = data.subarray(start, start + length)
+        const expected = crc32(part, seed)
+        expect([kernels.crc32(part, seed), kernels.crc32At(kernels.arenaStart + start, length, seed)]).toEqual([
+          expected,
+          expected,
+        ])
+      }),
+      { numRuns: 3000 },
+    )
+  })
+
   it('match the reference implementations at every length around the folding sizes', () => {
     const kernels = createKernels()
     const reference = createReferenceChecksum()
-    const data = Uint8Array.from({ length: 12_000 }, (_, at) => Math.imul(at, 0x9e3779b1) >>> 24)
+    const data = Uint8Array.from({ length: 28_200 }, (_, at) => Math.imul(at, 0x9e3779b1) >>> 24)
     for (const [first, last] of [
       [30, 420],
+      [1_000, 1_100],
       [3_600, 4_200],
       [7_400, 7_700],
-      [11_200, 11_600],
+      [27_600, 28_100],
     ] as const) {
       for (let length = first; length <= last; length++) {
         const part = data.subarray(length % 17, (length % 17) + length)
