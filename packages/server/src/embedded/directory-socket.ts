@@ -64,7 +64,10 @@ export interface DirectoryListener {
 
 /** Each removes the socket file of a listener. */
 const removers = new Set<() => void>()
-let removesFilesOnExit = false
+
+function removeAllFiles(): void {
+  for (const remove of removers) remove()
+}
 
 /** The caller must hold the lock of the directory until it has closed the listener. @throws a system error */
 export async function listenInDirectory(directory: string): Promise<DirectoryListener> {
@@ -103,6 +106,7 @@ export async function listenInDirectory(directory: string): Promise<DirectoryLis
     })
   const removeFile = () => {
     removers.delete(removeFile)
+    if (removers.size === 0) process.off('exit', removeAllFiles)
     try {
       // Not `rmSync`, and with `bigint`: Node's `realpathSync` stops following symbolic links if the last plain `stat`
       // of the process found a socket, which breaks the application's next import in pnpm's layout.
@@ -115,11 +119,7 @@ export async function listenInDirectory(directory: string): Promise<DirectoryLis
   server.on('error', () => {})
   removers.add(removeFile)
   // A leftover socket is harmless, but tools such as `fs.cp` refuse to copy it.
-  if (!removesFilesOnExit)
-    process.on('exit', () => {
-      for (const remove of removers) remove()
-    })
-  removesFilesOnExit = true
+  if (removers.size === 1) process.on('exit', removeAllFiles)
   return {
     serve(given) {
       handlers = given
