@@ -34,6 +34,21 @@ const openFlags: Readonly<Record<OpenMode, number>> = {
  *
  * While it holds a lock whose file is no longer in place, it refuses to change any entry below that lock's directory,
  * with errno `ESTALE`: the path may now lead to the files of another program.
+ * @example
+ * ```ts
+ * import { createNodeFileSystem } from '@stratakv/file-io'
+ *
+ * // Replaces a file atomically and durably, while no other process does.
+ * const fs = createNodeFileSystem()
+ * const lock = await fs.lock('state.lock')
+ * const file = await fs.open('state.tmp', 'create')
+ * await file.truncate(0)
+ * await file.writeAt([new TextEncoder().encode('{"version":2}')], 0, 'all')
+ * await file.close()
+ * await fs.rename('state.tmp', 'state.json')
+ * await fs.syncDirectory('.')
+ * await lock.release()
+ * ```
  */
 export function createNodeFileSystem(): FileSystem {
   return new NodeFileSystem()

@@ -75,6 +75,18 @@ const changesCheck = is.arrayOf(raftLogChangeCheck)
  * RaftDB that TiKV used before Raft Engine.
  *
  * @throws RaftLogCorruptionError, and the engine's read errors
+ * @example
+ * ```ts
+ * import { createMemoryEngine } from '@stratakv/memory'
+ * import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
+ *
+ * const log = await openKvRaftLog({ engine: createMemoryEngine() })
+ * const entries = [Uint8Array.of(7)]
+ * const append = { type: 'append', regionId: 1, firstIndex: 5, entries } as const
+ * await log.write([append], { sync: true })
+ * console.log(log.lastIndex(1)) // 5
+ * await log.close()
+ * ```
  */
 export async function openKvRaftLog(deps: KvRaftLogDeps, options: KvRaftLogOptions = {}): Promise<RaftLogEngine> {
   checkArgument('deps', deps, kvRaftLogDepsCheck)

@@ -84,6 +84,22 @@ export const logHoleCheck = is.having<LogHole>({
  * Needs memory for the largest batch of a file, and about 100 bytes per region.
  *
  * @throws RAFT_ENGINE_LOG_NOT_FOUND, FileNotFoundError, FileIoError
+ * @example
+ * ```ts
+ * import { systemClock } from '@stratakv/core'
+ * import { createNodeFileSystem } from '@stratakv/file-io'
+ * import { openRaftEngine } from '@stratakv/raft-engine'
+ * import { checkLog } from '@stratakv/raft-engine/tools'
+ *
+ * const fileSystem = createNodeFileSystem()
+ * const clock = systemClock()
+ * const log = await openRaftEngine({ fileSystem, clock }, { directory: 'log' })
+ * await log.append(1, [Uint8Array.of(7)])
+ * await log.close()
+ *
+ * const { entryCount, findings } = await checkLog({ fileSystem }, { paths: ['log'] })
+ * console.log(entryCount, findings) // 1 []
+ * ```
  */
 export async function checkLog(deps: LogToolDeps, options: LogToolOptions): Promise<LogCheckReport> {
   checkArgument('deps', deps, logToolDepsCheck)

@@ -98,6 +98,25 @@ const repairPlanOptionsCheck = is.object<RepairPlanOptions>({
  * @throws RAFT_ENGINE_REPAIR_RULE, RAFT_ENGINE_LOG_NOT_FOUND, FileNotFoundError, FileIoError; RaftLogCorruptionError if no
  * file has a readable header (as with an encrypted log) or a file has an unknown format version, because such files
  * must not be emptied
+ * @example
+ * ```ts
+ * import { truncate } from 'node:fs/promises'
+ * import { systemClock } from '@stratakv/core'
+ * import { createNodeFileSystem } from '@stratakv/file-io'
+ * import { openRaftEngine } from '@stratakv/raft-engine'
+ * import { applyRepair, planRepair } from '@stratakv/raft-engine/tools'
+ *
+ * const fileSystem = createNodeFileSystem()
+ * const clock = systemClock()
+ * const log = await openRaftEngine({ fileSystem, clock }, { directory: 'log' })
+ * await log.append(1, [Uint8Array.of(7)])
+ * await log.close()
+ *
+ * await truncate('log/0000000000000001.raftlog', 80)
+ * const plan = await planRepair({ fileSystem }, { paths: ['log'] })
+ * const { changed } = await applyRepair({ fileSystem }, plan)
+ * console.log(changed[0]?.backup) // log/0000000000000001.raftlog.bak
+ * ```
  */
 export async function planRepair(deps: LogToolDeps, options: RepairPlanOptions): Promise<RepairPlan> {
   checkArgument('deps', deps, logToolDepsCheck)

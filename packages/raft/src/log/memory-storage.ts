@@ -10,7 +10,22 @@ import { type RaftStorage, raftCompactedError, raftUnavailableError } from '../s
 const emptyConfState: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
 const noBytes = new Uint8Array(0)
 
-/** A log in memory, for tests and for groups that need no durability. */
+/**
+ * A log in memory, for tests and for groups that need no durability.
+ * @example
+ * ```ts
+ * import { MemoryRaftStorage } from '@stratakv/raft'
+ *
+ * const storage = new MemoryRaftStorage()
+ * const [data, context] = [Uint8Array.of(7), new Uint8Array(0)]
+ * storage.append([{ type: 'normal', term: 1, index: 1, data, context }])
+ *
+ * // Once the entry is applied, a snapshot of the state machine can replace it.
+ * storage.setSnapshot(1, storage.initialState().confState, Uint8Array.of(7))
+ * storage.compact(1)
+ * console.log(storage.firstIndex()) // 2
+ * ```
+ */
 export class MemoryRaftStorage implements RaftStorage {
   #hardState: HardState = { term: 0, vote: 0, commit: 0 }
   #snapshot: Snapshot

@@ -30,6 +30,33 @@ interface ApplyingBatch {
  * A node whose Readies are numbered, so that several may be in flight. An application with many groups can persist all
  * their Readies in one batch, and then report to each node the number of its last durable Ready. Committed entries are
  * returned only once they are durable on this node. (raft-rs: `on_persist_ready`.)
+ * @example
+ * ```ts
+ * import { systemRandom } from '@stratakv/core'
+ * import { createMemoryRaftLog } from '@stratakv/memory'
+ * import { AsyncReadyNode } from '@stratakv/raft'
+ * import { DurableRaftStorage } from '@stratakv/raft/replica'
+ * import * as wire from '@stratakv/raft/wire'
+ *
+ * const log = createMemoryRaftLog()
+ * const storage = await DurableRaftStorage.open(log, { id: 1, voters: [1] })
+ * const node = new AsyncReadyNode(
+ *   { storage, confChangeCodec: wire.eraftConfChangeCodec, random: systemRandom() },
+ *   { id: 1, electionTicks: 10, heartbeatTicks: 1 },
+ * )
+ * node.campaign()
+ * function poll() {
+ *   if (!node.hasReady) return
+ *   const ready = node.ready() // Send ready.messages now.
+ *   storage.persist(ready).then(() => {
+ *     node.persisted(ready.number) // Send ready.persistedMessages now.
+ *     poll()
+ *   })
+ *   for (const { index } of ready.committedEntries) node.appliedTo(index)
+ *   console.log(node.role, node.status.applied)
+ * }
+ * poll()
+ * ```
  */
 export class AsyncReadyNode extends RawNode {
   readonly #tracker: ReadyTracker

@@ -71,7 +71,29 @@ export function messageFromProto(message: eraftpb.Message): Message {
   })
 }
 
-/** Encodes a message as an `eraftpb.Message`. */
+/**
+ * Encodes a message as an `eraftpb.Message`.
+ * @example
+ * ```ts
+ * import { systemRandom } from '@stratakv/core'
+ * import { createMemoryRaftLog } from '@stratakv/memory'
+ * import { SyncNode } from '@stratakv/raft'
+ * import { DurableRaftStorage } from '@stratakv/raft/replica'
+ * import * as wire from '@stratakv/raft/wire'
+ *
+ * const log = createMemoryRaftLog()
+ * const storage = await DurableRaftStorage.open(log, { id: 1, voters: [1, 2] })
+ * const node = new SyncNode(
+ *   { storage, confChangeCodec: wire.eraftConfChangeCodec, random: systemRandom() },
+ *   { id: 1, electionTicks: 10, heartbeatTicks: 1 },
+ * )
+ * node.campaign()
+ * for (const message of node.ready().messages) {
+ *   const bytes = wire.encodeMessage(message)
+ *   console.log(wire.decodeMessage(bytes).type) // pre-vote
+ * }
+ * ```
+ */
 export function encodeMessage(message: Message): Uint8Array {
   return eraftpb.Message.encode(messageToProto(message))
 }
