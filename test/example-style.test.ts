@@ -1,7 +1,7 @@
-import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
+import { commentExamples } from './comment-examples.ts'
 
 const root = join(import.meta.dirname, '..')
 const read = (path: string) => readFileSync(join(root, path), 'utf8')
@@ -20,16 +20,6 @@ const codeBlocks = (files as string[])
       .map(([, indent, , code]) => ({ path, code: code!.replaceAll(new RegExp(`^${indent}`, 'gm'), '') })),
   )
 
-const sources = publicPackages.map(({ directory }) => `${directory}/*.ts`)
-const commentExamples = execFileSync('git', ['grep', '-lF', '* @example', ...sources], { cwd: root, encoding: 'utf8' })
-  .trim()
-  .split('\n')
-  .flatMap((path) =>
-    [...read(path).matchAll(/\* @example.*\n([\s\S]*?)^ *\*(?:\/| @)/gm)].map(([, code]) => ({
-      path,
-      code: code!.replaceAll(/^ *\* ?/gm, ''),
-    })),
-  )
 const examples = [...codeBlocks, ...commentExamples]
 
 it('finds the examples of the site', () => {

@@ -3,11 +3,6 @@
  * stored in PD. The model follows etcd's roles on key ranges, and works with unmodified TiKV clients.
  *
  * @packageDocumentation
- * @example
- * const node = await StorageNode.open({
- *   modules: [...defaultModules(), accessControl()],
- *   config: { ...tls, 'security.access-control.enable': true },
- * })
  */
 export { type AccessControl, accessControl } from './access-control.ts'
 export type { Role } from './grants.ts'

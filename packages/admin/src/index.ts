@@ -2,9 +2,6 @@
  * Backup, restore, disaster recovery and data directory checks for StrataKV, as a library.
  *
  * @packageDocumentation
- * @example
- * const cluster = { endpoints: ['127.0.0.1:2379'] }
- * const { count } = await backUpCluster(cluster, '/backups/monday')
  */
 
 export { AdminError } from './admin-error.ts'

@@ -2,11 +2,6 @@
  * How TiKV's API versions store raw keys and values, and which requests each version accepts.
  *
  * @packageDocumentation
- * @example
- * const version = v2()
- * const key = keyspaceKey('raw', 0, new TextEncoder().encode('city'))
- * version.checkKeys(2, 'raw', 'raw_put', [key])
- * const stored = version.encodeRawValue(value, 0)
  */
 export { type KeyMode, keyModeOf } from './key-mode.ts'
 export {

@@ -31,7 +31,20 @@ export function keyspaceRange(mode: KeyspaceMode, id: number): KeyRange {
   return { start, end }
 }
 
-/** Prefixes a user key, as a client of the keyspace does. Returns a new array. */
+/**
+ * Prefixes a user key, as a client of the keyspace does. Returns a new array.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { keyspaceKey, splitKeyspaceKey } from '@stratakv/api-v2'
+ *
+ * const userKey = Uint8Array.of(42)
+ * const key = keyspaceKey('raw', 7, userKey)
+ * assert.deepEqual([...key], [0x72, 0, 0, 7, 42])
+ * assert.deepEqual(splitKeyspaceKey(key)?.userKey, userKey)
+ * ```
+ */
 export function keyspaceKey(mode: KeyspaceMode, id: number, userKey: Uint8Array): Uint8Array {
   checkBytes('userKey', userKey)
   return concatBytes(keyspacePrefix(mode, id), userKey)

@@ -8,6 +8,19 @@ import { v1ColumnFamily } from './v1-column-family.ts'
  * API V1 with TTL: each raw value is followed by its expiry time. Transactions are unsupported, because their records
  * have no such suffix (TiKV `components/api_version/src/api_v1ttl.rs`). Clients must set the API version of their
  * requests to V1, not V1TTL.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { v1Ttl } from '@stratakv/api-v2'
+ *
+ * const version = v1Ttl()
+ * const now = 1_700_000_000 // Unix time in seconds
+ * const value = new TextEncoder().encode('Ulm')
+ * const stored = version.encodeRawValue(value, now + 60)
+ * assert.deepEqual(version.decodeRawValue(stored, now)?.value, value)
+ * assert.equal(version.decodeRawValue(stored, now + 60), undefined)
+ * ```
  */
 export function v1Ttl(): ApiVersion {
   const check = (requestVersion: number, kind: 'raw' | 'txn', command: string) => {

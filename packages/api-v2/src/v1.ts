@@ -7,6 +7,18 @@ import { v1ColumnFamily } from './v1-column-family.ts'
  * API V1: raw keys and values are stored as sent, in the requested column family. Raw and transactional keys are
  * indistinguishable, so raw and transactional writes can overwrite each other's data; V2 prevents this. The returned
  * object is stateless, so one instance can be shared by the whole node.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { v1 } from '@stratakv/api-v2'
+ *
+ * const value = new TextEncoder().encode('Ulm')
+ * assert.deepEqual(v1().encodeRawValue(value, 0), value) // 0: it never expires
+ * assert.throws(() => v1().encodeRawValue(value, 1_700_000_000), {
+ *   code: 'KV:Storage:TtlNotEnabled',
+ * })
+ * ```
  */
 export function v1(): ApiVersion {
   return {

@@ -10,6 +10,22 @@ const timestampBytes = 8
 /**
  * API V2: raw clients, transactional clients and TiDB have separate key ranges, and raw data is versioned by timestamp.
  * Keys are validated by their first byte; see {@link KeyMode} (TiKV `components/api_version/src/api_v2.rs`).
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { keyspaceKey, v2 } from '@stratakv/api-v2'
+ *
+ * const version = v2()
+ * const key = keyspaceKey('raw', 0, Buffer.from('city'))
+ * version.checkKeys(2, 'raw', 'raw_put', [key]) // throws if a client may not use it
+ *
+ * // Each write adds a version. In a sorted engine, the newest one comes first.
+ * const encoded = version.encodeRawKey(key)
+ * const older = version.rawVersions!.versionKey(encoded, 1n)
+ * const newer = version.rawVersions!.versionKey(encoded, 2n)
+ * assert.ok(Buffer.compare(newer, older) < 0)
+ * ```
  */
 export function v2(): ApiVersion {
   return {

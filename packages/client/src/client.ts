@@ -246,7 +246,34 @@ export interface TikvClient extends AsyncDisposable {
   close(): Promise<void>
 }
 
-/** Creates a client. It does not connect or send any request until the first call. @throws InvalidArgumentError */
+/**
+ * Creates a client. It does not connect or send any request until the first call.
+ *
+ * @throws InvalidArgumentError
+ * @example
+ * ```ts
+ * import { createClient } from '@stratakv/client'
+ * import { noTelemetry, systemRandom } from '@stratakv/core'
+ * import { StorageNode } from '@stratakv/server'
+ *
+ * await using node = await StorageNode.open({
+ *   config: {
+ *     'storage.engine': 'memory',
+ *     'server.addr': '127.0.0.1:0',
+ *     'embedded-pd.addr': '127.0.0.1:0',
+ *   },
+ * })
+ * await node.serve()
+ *
+ * // Any `Rpc` and `PlacementDriver` will do. These are the node's own.
+ * const { clock, rpc, placementDriver } = node.store
+ * await using client = createClient(
+ *   { clock, rpc, placementDriver, random: systemRandom(), telemetry: noTelemetry() },
+ *   { keyspace: { id: 0, name: 'DEFAULT' } },
+ * )
+ * await client.raw.put('city', 'Ulm')
+ * ```
+ */
 export function createClient(deps: ClientDeps, options: ClientOptions = {}): TikvClient {
   checkArgument('deps', deps, validDeps)
   checkArgument('options', options, validOptions)

@@ -2,9 +2,6 @@
  * Connects the client to a cluster over gRPC.
  *
  * @packageDocumentation
- * @example
- * await using client = await connect({ pd: ['127.0.0.1:2379'] })
- * await client.raw.put('key', 'value')
  */
 import {
   type Clock,
@@ -59,6 +56,26 @@ const validOptions = is.options<ConnectOptions>({
  *
  * @throws InvalidArgumentError, PdUnavailableError if no endpoint responds (immediately if all refuse the
  * connection), KeyspaceNotFoundError, KeyspaceNotEnabledError. No connection is left open on failure.
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { connect } from '@stratakv/client/grpc'
+ * import { StorageNode } from '@stratakv/server'
+ *
+ * await using node = await StorageNode.open({
+ *   config: {
+ *     'storage.engine': 'memory',
+ *     'server.addr': '127.0.0.1:0',
+ *     'embedded-pd.addr': '127.0.0.1:0',
+ *   },
+ * })
+ * const { pd } = await node.serve()
+ *
+ * // Omit `keyspace` for an API V1 cluster.
+ * await using client = await connect({ pd: [pd!], keyspace: 'DEFAULT' })
+ * await client.raw.put('city', 'Ulm')
+ * assert.equal(new TextDecoder().decode(await client.raw.get('city')), 'Ulm')
+ * ```
  */
 export async function connect(options: ConnectOptions): Promise<TikvClient> {
   checkArgument('options', options, validOptions)

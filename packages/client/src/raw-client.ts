@@ -92,6 +92,22 @@ function checkOptions(kind: RawCallKind, options: unknown): void {
  * **Errors.** Any call may fail with InvalidArgumentError, BackoffExhaustedError, CallAbortedError, CallRejectedError,
  * RegionRejectedError, RequestRejectedError, ServerError or ClosedError, and a write or checksum with MixedDataError. A failed
  * write that may have been executed rejects with UndeterminedError instead, regardless of the cause.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { StorageNode } from '@stratakv/server'
+ *
+ * // An embedded node has the same methods as a client.
+ * await using node = await StorageNode.open({ config: { 'storage.engine': 'memory' } })
+ * await node.raw.put('city/ulm', '126000')
+ * await node.raw.put('city/bonn', '336000', { ttlSeconds: 600 })
+ *
+ * const keys = []
+ * for await (const { key } of node.raw.scan({ prefix: 'city/' }))
+ *   keys.push(new TextDecoder().decode(key))
+ * assert.deepEqual(keys, ['city/bonn', 'city/ulm'])
+ * ```
  */
 export class RawClient {
   readonly #deps: RawClientDeps

@@ -51,6 +51,24 @@ async function openWorkerPool(node: Pick<ModuleContext, 'clock' | 'closing' | 'd
  * The module `coprocessor` serves `tikvpb.Tikv/Coprocessor` for TiDB. It runs table and index scans with filters,
  * projections, limits and partial aggregates, ANALYZE and checksums, with all functions that TiDB v6.1 pushes down to TiKV.
  * A request that it cannot evaluate exactly gets an error.
+ *
+ * @example
+ * ```ts
+ * import { coprocessor } from '@stratakv/coprocessor'
+ * import { defaultModules, StorageNode } from '@stratakv/server'
+ *
+ * const node = await StorageNode.open({
+ *   config: {
+ *     'storage.engine': 'memory',
+ *     'server.addr': '127.0.0.1:0',
+ *     'embedded-pd.addr': '127.0.0.1:0',
+ *   },
+ *   modules: [...defaultModules(), coprocessor()],
+ * })
+ * const { pd } = await node.serve()
+ * console.log(`tidb-server --store=tikv --path=${pd}`)
+ * await node.close()
+ * ```
  */
 export function coprocessor(): Module<void> {
   return defineModule({

@@ -216,9 +216,6 @@ export const openModeCheck = is.keyOf<OpenMode>({ write: true, read: true, creat
 
 /**
  * Creates the error that corresponds to `errno`, for a failed `operation` on `path`.
- *
- * @example
- * throw fileError('ENOSPC', '/data/log', 'write') // a NoSpaceError
  */
 export function fileError(errno: string, path: string, operation: string, options?: ErrorOptions): StrataError {
   switch (errno) {

@@ -116,6 +116,27 @@ export interface InProcessRpcDeps {
  * synchronously, the call returns the response synchronously too, even if the deadline passed while the handler ran.
  * Signals, timers and promises are created only for calls that need them. As over a network, a handler does not run in
  * the caller's asynchronous context.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import {
+ *   InProcessServers,
+ *   inProcessRpc,
+ *   jsonMessage,
+ *   systemClock,
+ *   unary,
+ * } from '@stratakv/core'
+ *
+ * const text = jsonMessage<string>()
+ * const path = '/demo.Echo/Upper'
+ * const upper = { path, kind: 'unary', request: text, response: text } as const
+ * const servers = new InProcessServers()
+ * servers.serve('store-1:20160', [unary(upper, (message) => message.toUpperCase())])
+ *
+ * const rpc = inProcessRpc({ clock: systemClock() }, servers)
+ * assert.equal(await rpc.unary('store-1:20160', upper, 'hello'), 'HELLO')
+ * ```
  */
 export function inProcessRpc(deps: InProcessRpcDeps, servers: InProcessServers): Rpc {
   checkArgument('deps', deps, inProcessRpcDepsCheck)

@@ -19,6 +19,15 @@ export interface SeededRandom extends Random {
  *
  * It is a xoshiro128** 1.1 generator (Blackman and Vigna, https://prng.di.unimi.it/xoshiro128starstar.c), with its
  * state initialized from `seed` by a 32-bit SplitMix. `seed` is an integer in [0, 2^53). The period is 2^128 - 1.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { randomBelow, seededRandom } from '@stratakv/core'
+ *
+ * const draw = (seed: number) => randomBelow(seededRandom(seed), 1000)
+ * assert.equal(draw(7), draw(7))
+ * ```
  */
 export function seededRandom(seed: number): SeededRandom {
   checkArgument('seed', seed, is.unsigned)

@@ -8,6 +8,16 @@ const maxTimeoutMs = 2 ** 31 - 1
 /**
  * Returns the system's clocks and timers. No other source file may use the platform's clocks and timers directly, so
  * that tests can replace them.
+ *
+ * @example
+ * ```ts
+ * import { sleep, systemClock } from '@stratakv/core'
+ *
+ * const clock = systemClock()
+ * const start = clock.now()
+ * await sleep(clock, 10)
+ * console.log(`slept for ${clock.now() - start} ms`)
+ * ```
  */
 export function systemClock(): Clock {
   return {

@@ -28,6 +28,27 @@ export interface Dashboard {
 /**
  * The module `dashboard` serves the web dashboard at `/dashboard/` and the cluster's profiles at
  * `/continuous_profiling/`, on the status port and the PD port. It requires the module `status-server`.
+ *
+ * @example
+ * ```ts
+ * import { dashboard } from '@stratakv/dashboard'
+ * import { defaultModules, StorageNode } from '@stratakv/server'
+ * import { statusServer } from '@stratakv/status-server'
+ *
+ * const anyPort = '127.0.0.1:0'
+ * const node = await StorageNode.open({
+ *   config: {
+ *     'storage.engine': 'memory',
+ *     'server.addr': anyPort,
+ *     'embedded-pd.addr': anyPort,
+ *     'server.status-addr': anyPort,
+ *   },
+ *   modules: [...defaultModules(), statusServer(), dashboard()],
+ * })
+ * await node.serve()
+ * console.log(node.module(dashboard()).url) // http://127.0.0.1:PORT/dashboard/
+ * await node.close()
+ * ```
  */
 export function dashboard(): Module<Dashboard> {
   return defineModule({

@@ -33,6 +33,22 @@ const maxGeneratedSeed = 1_000_000
  *
  * Opening the node throws FaultsExposedError if it would listen on a non-loopback address without `exposed`, and
  * FaultRuleError if one of `rules` is invalid.
+ *
+ * @example
+ * ```ts
+ * import { faultInjection } from '@stratakv/fault-injection'
+ * import { defaultModules, StorageNode } from '@stratakv/server'
+ *
+ * const faults = faultInjection({ seed: 7 })
+ * const node = await StorageNode.open({
+ *   config: { 'storage.engine': 'memory' },
+ *   modules: [faults, ...defaultModules()],
+ * })
+ * node.module(faults).add('RawPut: NotLeader times 2')
+ * await node.raw.put('city', 'Ulm') // The client retries through both errors.
+ * console.log(node.module(faults).list()[0]?.firedCount) // 2
+ * await node.close()
+ * ```
  */
 export function faultInjection(options: FaultOptions = {}): Module<Faults> {
   checkArgument('options', options, optionsCheck)

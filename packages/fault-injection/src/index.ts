@@ -2,10 +2,6 @@
  * Modules for tests: one injects RPC and disk faults into a StrataKV node, and one makes it as strict as TiKV.
  *
  * @packageDocumentation
- * @example
- * const faults = faultInjection({ seed: 7 })
- * await using node = await StorageNode.open({ modules: [faults, ...defaultModules()] })
- * node.module(faults).add('RawPut: NotLeader times 2')
  */
 export { FaultRuleError, FaultsExposedError } from './errors.ts'
 export { type FaultOptions, faultInjection } from './fault-injection.ts'

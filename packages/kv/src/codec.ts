@@ -7,8 +7,16 @@ import { checkArgument, is } from '@stratakv/core/internal'
  * its argument, but not the rest of that view's `ArrayBuffer`. Both are synchronous and may throw.
  *
  * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
  * import { deserialize, serialize } from 'node:v8'
- * const structuredCloneCodec = { encode: serialize, decode: deserialize }
+ * import { type Codec, open } from '@stratakv/kv'
+ *
+ * const codec: Codec = { encode: serialize, decode: deserialize }
+ * await using db = await open(':memory:', { codec })
+ * await db.set(['pattern'], /ulm/i)
+ * assert.deepEqual(await db.get(['pattern']), /ulm/i)
+ * ```
  */
 export interface Codec<Value = unknown> {
   encode(value: Value): Uint8Array

@@ -32,6 +32,19 @@ const optionsCheck = is.options<OpenOptions>({
 /**
  * An open database: the subspace of all keys. It keeps the process alive only while a call is in flight or a watch is
  * waiting, so a script ends without `close`, after its writes.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { open } from '@stratakv/kv'
+ *
+ * const db = await open<string>('./data')
+ * await db.set(['city'], 'Ulm')
+ * await db.close()
+ *
+ * await using reopened = await open<string>('./data') // closed at the end of the scope
+ * assert.equal(await reopened.get(['city']), 'Ulm')
+ * ```
  */
 export class Database<Value = unknown> extends Subspace<Value> implements AsyncDisposable {
   readonly #release: () => Promise<void>
@@ -73,6 +86,15 @@ export class Database<Value = unknown> extends Subspace<Value> implements AsyncD
  *
  * @throws InvalidArgumentError, ServerNotInstalledError, and the errors of `StorageNode.open` (such as
  * ConfigValueError and DataDirectoryError) or of `connect` (such as PdUnavailableError)
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { open } from '@stratakv/kv'
+ *
+ * await using db = await open('./data') // or ':memory:', or 'tikv://pd1:2379,pd2:2379'
+ * await db.set(['users', 42], { name: 'Ada' })
+ * assert.deepEqual(await db.get(['users', 42]), { name: 'Ada' })
+ * ```
  */
 export async function open<Value = unknown>(
   location: string | URL | Backend,

@@ -3,9 +3,6 @@
  * memory, on disk and on a cluster. Start with {@link open}.
  *
  * @packageDocumentation
- * @example
- * const db = await open('./data') // or ':memory:', or 'tikv://pd1:2379,pd2:2379'
- * await db.set(['users', 42], { name: 'Ada' })
  */
 export {
   BackoffExhaustedError,

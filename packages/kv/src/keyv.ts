@@ -2,8 +2,6 @@
  * A storage adapter for [Keyv](https://keyv.org) 5 and 6.
  *
  * @packageDocumentation
- * @example
- * const cache = new Keyv({ store: new KeyvStore(db.subspace(['cache'])) })
  */
 import { EventEmitter } from 'node:events'
 import { checkArgument, is } from '@stratakv/core/internal'
@@ -13,6 +11,23 @@ import type { Subspace } from './subspace.ts'
 /**
  * Stores Keyv's entries under the keys `[namespace, key]` of a subspace, which nothing else should use. Give each Keyv
  * its own instance, because Keyv sets `namespace` on it. The caller still owns the database, and closes it.
+ *
+ * @example
+ * ```ts
+ * import { open } from '@stratakv/kv'
+ * import { KeyvStore } from '@stratakv/kv/keyv'
+ * import { Keyv } from 'keyv' // npm install keyv
+ * import assert from 'node:assert/strict'
+ *
+ * const db = await open(':memory:')
+ * const cache = new Keyv({
+ *   store: new KeyvStore(db.subspace(['cache'])),
+ *   throwOnErrors: true,
+ * })
+ * await cache.set('greeting', 'hello', 60_000)
+ * assert.equal(await cache.get('greeting'), 'hello')
+ * await db.close()
+ * ```
  */
 export class KeyvStore extends EventEmitter {
   /** Keyv 5 enables `iterator()` only for a fixed list of dialects, and does not otherwise use the name. */

@@ -2,8 +2,6 @@
  * An [abstract-level](https://github.com/Level/abstract-level) database, for libraries that are written for Level.
  *
  * @packageDocumentation
- * @example
- * const level = new KvLevel(db.subspace(['level']), { valueEncoding: 'json' })
  */
 import { checkArgument, is } from '@stratakv/core/internal'
 import {
@@ -121,6 +119,23 @@ class LevelIterator extends AbstractIterator<unknown, Uint8Array, Uint8Array> {
  * Stores each Level key as the only element of a key in a subspace, which nothing else should use. Batches are atomic,
  * and every write is durable. Snapshots and iterators are readable for the GC life time (10 minutes by default). The
  * caller still owns the database: closing a `KvLevel` leaves it open.
+ *
+ * @example
+ * ```ts
+ * import { open } from '@stratakv/kv'
+ * import { KvLevel } from '@stratakv/kv/level' // npm install abstract-level
+ * import assert from 'node:assert/strict'
+ *
+ * const db = await open(':memory:')
+ * const level = new KvLevel<string, number>(db.subspace(['level']), {
+ *   valueEncoding: 'json',
+ * })
+ * await level.open()
+ * await level.batch().put('a', 1).put('b', 2).write()
+ * assert.deepEqual(await level.iterator({ gt: 'a' }).all(), [['b', 2]])
+ * await level.close()
+ * await db.close()
+ * ```
  */
 export class KvLevel<KDefault = string, VDefault = string> extends AbstractLevel<Uint8Array, KDefault, VDefault> {
   readonly #entries: Subspace<Uint8Array, LevelKey>

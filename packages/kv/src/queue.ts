@@ -2,10 +2,6 @@
  * A durable job queue on a subspace, with at-least-once delivery to consumers in any number of processes.
  *
  * @packageDocumentation
- * @example
- * const emails = new Queue<{ to: string }>(db.subspace(['emails']))
- * await emails.enqueue({ to: 'ada@example.com' }, { delayMs: 1000 })
- * const consumer = emails.listen(async ({ payload }) => send(payload.to))
  */
 import { InvalidArgumentError, physicalMs } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
@@ -68,6 +64,21 @@ let jobCount = 0
  * which they become due, but retries and concurrent handlers may reorder them. A queue needs no closing.
  *
  * Calls of `enqueue`, `cancel`, `retry` and `discard` for one ID take effect in call order.
+ *
+ * @example
+ * ```ts
+ * import { setTimeout } from 'node:timers/promises'
+ * import { open } from '@stratakv/kv'
+ * import { Queue } from '@stratakv/kv/queue'
+ *
+ * await using db = await open(':memory:')
+ * const emails = new Queue<{ to: string }>(db.subspace(['emails']))
+ * await emails.enqueue({ to: 'ada@example.com' }, { delayMs: 50 })
+ *
+ * const consumer = emails.listen(({ payload }) => console.log(payload.to))
+ * while ((await emails.count()) > 0) await setTimeout(10) // a service keeps listening
+ * await consumer.close()
+ * ```
  */
 export class Queue<Payload = unknown> {
   readonly #tables: QueueTables<Payload>

@@ -2,10 +2,6 @@
  * A codec for values that JSON cannot store.
  *
  * @packageDocumentation
- * @example
- * const db = await open('./data', { codec: structuredCodec })
- * const user = { joinedAt: new Date(), roles: new Set(['admin']), balance: 10n }
- * await db.set(['users', 42], user)
  */
 import { InvalidArgumentError } from '@stratakv/core'
 import { errorMessage } from '@stratakv/core/internal'
@@ -49,6 +45,18 @@ const revivers = {
  *
  * Of a typed array or `DataView`, it stores only the bytes in view. Each is read with an `ArrayBuffer` of its own. As in
  * JSON, only the elements of an array are stored, and not its named properties.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { open } from '@stratakv/kv'
+ * import { structuredCodec } from '@stratakv/kv/structured'
+ *
+ * await using db = await open(':memory:', { codec: structuredCodec })
+ * const user = { joinedAt: new Date(), roles: new Set(['admin']), balance: 10n }
+ * await db.set(['users', 42], user)
+ * assert.deepEqual(await db.get(['users', 42]), user)
+ * ```
  */
 export const structuredCodec: UniversalCodec = {
   encode(value) {

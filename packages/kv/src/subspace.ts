@@ -86,6 +86,18 @@ let layoutOf: <Value, K extends Key>(subspace: Subspace<Value, K>, connection: C
  * **Errors.** Besides those of {@link Reader}, a write may fail with EntryTooLargeError,
  * TransactionTooLargeError, KeyLockedError, ReadOnlyError or, in memory and on disk, DiskFullError. After UndeterminedCommitError it may or may not have been committed. After any other error
  * it has not.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { open } from '@stratakv/kv'
+ *
+ * await using db = await open(':memory:')
+ * const users = db.subspace<{ name: string }>(['users'])
+ * await users.set([42], { name: 'Ada' })
+ * assert.equal((await users.get([42]))?.name, 'Ada')
+ * assert.deepEqual(await db.get(['users', 42]), { name: 'Ada' })
+ * ```
  */
 export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value, K> {
   readonly #connection: Connection
@@ -336,6 +348,20 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
  *
  * Reads see the data as of the transaction's start, and its own writes. Writes are buffered until the commit. After it,
  * every call fails with TransactionFinishedError.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { open } from '@stratakv/kv'
+ *
+ * await using db = await open<number>(':memory:')
+ * const increment = () =>
+ *   db.transaction(async (tx) => {
+ *     tx.set(['visits'], ((await tx.get(['visits'])) ?? 0) + 1)
+ *   })
+ * await Promise.all([increment(), increment()]) // a conflict is retried
+ * assert.equal(await db.get(['visits']), 2)
+ * ```
  */
 export class Transaction<Value = unknown, K extends Key = Key> extends Reader<Value, K> {
   readonly #connection: Connection

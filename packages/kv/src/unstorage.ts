@@ -2,8 +2,6 @@
  * A driver for [unstorage](https://unstorage.unjs.io).
  *
  * @packageDocumentation
- * @example
- * const storage = createStorage({ driver: kvDriver(db.subspace(['storage'])) })
  */
 import { checkArgument, copyOptions, inBackground, is } from '@stratakv/core/internal'
 import type { Driver, TransactionOptions } from 'unstorage'
@@ -34,6 +32,21 @@ const toPrefix = (base = ''): Key => base.split(':').filter((segment) => segment
 /**
  * Stores the item `a:b` under the key `['a', 'b']` of a subspace, which nothing else should use. `watch` reports the
  * changes of all processes. The caller still owns the database, and closes it.
+ *
+ * @example
+ * ```ts
+ * import { open } from '@stratakv/kv'
+ * import { kvDriver } from '@stratakv/kv/unstorage'
+ * import assert from 'node:assert/strict'
+ * import { createStorage } from 'unstorage' // npm install unstorage
+ *
+ * const db = await open(':memory:')
+ * const storage = createStorage({ driver: kvDriver(db.subspace(['storage'])) })
+ * await storage.setItem('users:42', { name: 'Ada' }, { ttl: 60 })
+ * assert.deepEqual(await storage.getKeys('users'), ['users:42'])
+ * await storage.dispose()
+ * await db.close()
+ * ```
  */
 export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}): Driver {
   checkArgument('subspace', subspace, is.implementing('Subspace', 'transaction', 'subspace'))
@@ -109,9 +122,15 @@ export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}): Dri
  * options of `open`, and stores the items under `prefix`. `dispose` closes the database.
  *
  * @example
- * export default defineNitroConfig({
- *   storage: { data: { driver: '@stratakv/kv/unstorage', location: './data' } },
- * })
+ * ```ts
+ * import driver from '@stratakv/kv/unstorage'
+ * import { createStorage } from 'unstorage'
+ *
+ * // In Nitro's `storage`: { driver: '@stratakv/kv/unstorage', location: './data' }
+ * const storage = createStorage({ driver: driver({ location: './data' }) })
+ * await storage.setItem('city', 'Ulm')
+ * await storage.dispose()
+ * ```
  */
 export default function openingDriver(
   options: KvDriverOptions & Omit<OpenOptions, 'codec'> & { readonly location: string; readonly prefix?: Key },

@@ -45,6 +45,21 @@ export interface WatchOptions extends CallOptions {
  * It may throw ChangesExpiredError if GC has removed changes that it has not delivered, ChangesUnavailableError if another
  * cluster has taken over the address, CallAbortedError, DecodeError, SchemaValidationError, or InvalidArgumentError if
  * `from` is in the future.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { open } from '@stratakv/kv'
+ *
+ * await using db = await open(':memory:')
+ * const { timestamp } = await db.snapshot()
+ * await db.set(['users', 42], 'Ada')
+ *
+ * for await (const change of db.watch(['users'], { from: timestamp })) {
+ *   assert.deepEqual(change.key, ['users', 42])
+ *   break // ends the watch
+ * }
+ * ```
  */
 export interface Watch<Value = unknown, K extends Key = Key> extends AsyncIterable<Change<Value, K>> {
   /** Yields the same changes in batches, each with a checkpoint. */

@@ -107,6 +107,28 @@ const isContext = is.object<ScheduleContext>({
  *
  * The options are copied. The schedulers are those of pd v6.1.0, `server/schedulers`.
  * @throws InvalidArgumentError; InvalidSchedulerError if PD would reject the options
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { type Peer, seededRandom } from '@stratakv/core'
+ * import { createClusterView, createScheduler } from '@stratakv/pd-scheduler'
+ *
+ * const stores = [{ id: 1 }, { id: 2 }, { id: 3 }]
+ * const peers = stores.map(({ id }): Peer => ({ id, storeId: id, role: 'voter' }))
+ * const epoch = { version: 1, confVer: 1 }
+ * // Store 1 leads all 30 regions.
+ * const regions = Array.from({ length: 30 }, (_, at) => {
+ *   const range = { startKey: Uint8Array.of(at), endKey: Uint8Array.of(at + 1) }
+ *   return { region: { id: at + 1, ...range, epoch, peers }, leader: peers[0]! }
+ * })
+ *
+ * const balancer = createScheduler({ type: 'balance-leader' })
+ * const context = { now: 0, freeSlots: 4, random: seededRandom(1) }
+ * const { plans } = balancer.plan(createClusterView({ stores, regions }), context)
+ * assert.equal(plans.length, 4)
+ * for (const { state, leader } of plans)
+ *   console.log(`transfer region ${state.region.id} to store ${leader}`)
+ * ```
  */
 export function createScheduler(options: BuiltInSchedulerOptions): BuiltInScheduler {
   checkArgument('options', options, hasKnownType)

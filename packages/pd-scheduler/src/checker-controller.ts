@@ -76,6 +76,29 @@ const isCheckRegionOptions = is.options<CheckRegionOptions>({ mayMerge: is.boole
  * replace or remove a replica, and merge the region (pd v6.1.0, `server/schedule/checker`).
  * @returns `undefined` if the region needs nothing, has a running operator, or cannot be repaired with the current stores
  * @throws InvalidArgumentError, also if the region is not in the view
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { emptyBytes, type Peer } from '@stratakv/core'
+ * import { checkRegion, createClusterView, planSteps } from '@stratakv/pd-scheduler'
+ *
+ * const peers = [1, 2, 3].map((id): Peer => ({ id, storeId: id, role: 'voter' }))
+ * const epoch = { version: 1, confVer: 1 }
+ * const region = { id: 10, startKey: emptyBytes, endKey: emptyBytes, epoch, peers }
+ * const view = createClusterView({
+ *   stores: [{ id: 1 }, { id: 2 }, { id: 3, state: 'Offline' }, { id: 4 }],
+ *   regions: [{ region, leader: peers[0]! }],
+ * })
+ *
+ * const [plan] = checkRegion(view, region.id)?.plans ?? []
+ * assert.ok(plan)
+ * let nextPeerId = 4
+ * assert.deepEqual(planSteps(plan, { allocatePeerId: () => nextPeerId++ }), [
+ *   { type: 'add-learner', peer: { id: 4, storeId: 4 } },
+ *   { type: 'promote-learner', peer: { id: 4, storeId: 4 } },
+ *   { type: 'remove-peer', peer: { id: 3, storeId: 3 } },
+ * ])
+ * ```
  */
 export function checkRegion(
   view: ClusterView,

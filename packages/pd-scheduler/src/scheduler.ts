@@ -63,6 +63,33 @@ export interface ScheduleResult extends SchedulerRun {
 /**
  * A custom scheduler: inspects the cluster and plans operators. PD applies the schedule limits and store limits, and
  * drives each operator to completion.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { emptyBytes, type Peer, seededRandom } from '@stratakv/core'
+ * import * as pd from '@stratakv/pd-scheduler'
+ *
+ * const evict: pd.Scheduler = {
+ *   name: 'evict',
+ *   kind: 'leader',
+ *   avoidsLeadersOn: (store) => store.id === 1,
+ *   *plan(view, { random }) {
+ *     for (const state of pd.sampleRegions(view.regions.leadersOn(1), view, random)) {
+ *       const [target] = pd.leaderTargets(view, state)
+ *       if (target) yield pd.createTransferPlan(state, target.id, 'evict')
+ *     }
+ *   },
+ * }
+ *
+ * const stores = [{ id: 1 }, { id: 2 }, { id: 3 }]
+ * const peers = stores.map(({ id }): Peer => ({ id, storeId: id, role: 'voter' }))
+ * const epoch = { version: 1, confVer: 1 }
+ * const region = { id: 10, startKey: emptyBytes, endKey: emptyBytes, epoch, peers }
+ * const view = pd.createClusterView({ stores, regions: [{ region, leader: peers[0]! }] })
+ * const [plan] = evict.plan(view, { now: 0, freeSlots: 4, random: seededRandom(1) })
+ * assert.equal(plan?.leader, 2)
+ * ```
  */
 export interface Scheduler {
   /**

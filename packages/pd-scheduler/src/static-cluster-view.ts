@@ -48,6 +48,19 @@ const idleRegion = {
  * The view has no store limits and no region labels. It and its plans refer to the objects of the description, so do not
  * modify those: create a new view when the cluster has changed.
  * @throws InvalidArgumentError, InvalidPdConfigError, PD_INVALID_REGION, PD_RULE_COVERAGE
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { emptyBytes, type Peer } from '@stratakv/core'
+ * import { createClusterView } from '@stratakv/pd-scheduler'
+ *
+ * const stores = [{ id: 1 }, { id: 2 }, { id: 3 }]
+ * const peers = stores.map(({ id }): Peer => ({ id, storeId: id, role: 'voter' }))
+ * const epoch = { version: 1, confVer: 1 }
+ * const region = { id: 10, startKey: emptyBytes, endKey: emptyBytes, epoch, peers }
+ * const view = createClusterView({ stores, regions: [{ region, leader: peers[0]! }] })
+ * assert.deepEqual(view.stores.map(({ load }) => load.leaderCount), [1, 0, 0])
+ * ```
  */
 export function createClusterView(cluster: ClusterDescription): ClusterView {
   checkArgument('cluster', cluster, clusterDescriptionCheck)

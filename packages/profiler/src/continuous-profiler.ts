@@ -118,6 +118,19 @@ const adjustOptionsCheck = is.options<Partial<AdjustableOptions>>({
  * and 150 ms in a large process under load. Start the profiler early.
  *
  * @throws FileIoError if the directory cannot be read
+ * @example
+ * ```ts
+ * import { writeFile } from 'node:fs/promises'
+ * import { createNodeFileSystem } from '@stratakv/file-io'
+ * import { startProfiler } from '@stratakv/profiler'
+ *
+ * const fileSystem = createNodeFileSystem()
+ * const profiler = await startProfiler({ fileSystem }, { directory: './profiles' })
+ * // Your service runs here, and its profiles accumulate in ./profiles.
+ * // You can also record one on demand. Read it with `go tool pprof -top cpu.pb.gz`.
+ * await writeFile('cpu.pb.gz', await profiler.capture('cpu', 500))
+ * await profiler.close()
+ * ```
  */
 export async function startProfiler(
   deps: ProfilerDeps,

@@ -2,9 +2,6 @@
  * Continuous profiling: records where a Node process spends its CPU time and memory, with negligible overhead.
  *
  * @packageDocumentation
- * @example
- * const fileSystem = createNodeFileSystem()
- * const profiler = await startProfiler({ fileSystem }, { directory: './profiles' })
  */
 
 export {

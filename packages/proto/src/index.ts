@@ -4,8 +4,13 @@
  * messages and the types of `@stratakv/core`. The messages are plain objects. Each protobuf package has its own import:
  * `@stratakv/proto/kvrpcpb`, `/pdpb`, `/metapb`, `/errorpb`, `/tikvpb`, `/raft-serverpb` and so on.
  * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
  * import { GetRequest } from '@stratakv/proto/kvrpcpb'
- * const bytes = GetRequest.encode(GetRequest.create({ key, version: 5n }))
+ *
+ * const request = GetRequest.create({ key: Buffer.from('city'), version: 5n })
+ * assert.equal(GetRequest.decode(GetRequest.encode(request)).version, 5n)
+ * ```
  */
 
 export { type CommandName, commandNames, type RequestOf, type ResponseOf, readCommandNames } from './commands.ts'

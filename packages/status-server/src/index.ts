@@ -2,11 +2,6 @@
  * Modules that add TiKV's HTTP status server and continuous profiling to a StrataKV node.
  *
  * @packageDocumentation
- * @example
- * await using node = await StorageNode.open({
- *   modules: [...defaultModules(), statusServer(), profiler()],
- * })
- * const { status } = await node.serve()
  */
 export { type Profiler, type ProfilerOptions, profiler } from './profiling/profiler-module.ts'
 export { statusServer } from './status-server.ts'

@@ -30,6 +30,27 @@ const statusKeys = {
  * The module `status-server` serves TiKV's HTTP API at `server.status-addr`: `/status`, `/metrics`, `/config`,
  * `/log-level`, `/region/ID` and `/debug/pprof/`. It adds `/ready`, `/locks`, `/flow-control`, `/slow`, `/history`, `/memory`
  * and `/profiles`. The PD port also serves `/metrics` and `/debug/pprof/`. Profiles require the `profiler` module.
+ *
+ * @example
+ * ```ts
+ * import { defaultModules, StorageNode } from '@stratakv/server'
+ * import { profiler, statusServer } from '@stratakv/status-server'
+ *
+ * const anyPort = '127.0.0.1:0'
+ * const node = await StorageNode.open({
+ *   config: {
+ *     'storage.engine': 'memory',
+ *     'server.addr': anyPort,
+ *     'embedded-pd.addr': anyPort,
+ *     'server.status-addr': anyPort,
+ *   },
+ *   modules: [...defaultModules(), statusServer(), profiler()],
+ * })
+ * const { status } = await node.serve()
+ * const response = await fetch(`http://${status}/metrics`)
+ * console.log(await response.text())
+ * await node.close()
+ * ```
  */
 export function statusServer(): Module<void> {
   return defineModule({

@@ -175,6 +175,18 @@ const restoreOptionsCheck = is.options<RestoreOptions>({
  * BACKUP_SNAPSHOT_LOST, BACKUP_HISTORY_FORKED, BACKUP_SCAN_ORDER, BACKUP_CHAIN, BACKUP_RANGE_DELETED,
  * BACKUP_CHANGES_NOT_CAPTURED, S3RequestError, or an error of the client or the file system; BACKUP_INCOMPLETE at the end, if
  * it had to give up a keyspace
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { backUpCluster, verifyBackup } from '@stratakv/admin'
+ * import { StorageNode } from '@stratakv/server'
+ *
+ * await using node = await StorageNode.open({ config: { 'storage.engine': 'memory' } })
+ * await node.txn((txn) => txn.put('city', 'Ulm'))
+ * // The source can also be { endpoints: ['127.0.0.1:2379'] }.
+ * await backUpCluster(node, './monday')
+ * assert.equal((await verifyBackup('./monday')).count, 1)
+ * ```
  */
 export async function backUpCluster(
   cluster: ClusterAccess,

@@ -114,9 +114,20 @@ export const defaultCheckpointIntervalMs = 1000
  * A change feed for a key range. Each iteration starts again at `from`. Leaving the loop releases all resources.
  *
  * @example
- * for await (const { key, value } of client.changes({ prefix: 'city/' })) {
- *   update(key, value)
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { StorageNode } from '@stratakv/server'
+ *
+ * // An embedded node has the same methods as a client.
+ * await using node = await StorageNode.open({ config: { 'storage.engine': 'memory' } })
+ * const { timestamp } = await node.snapshot()
+ * await node.txn((txn) => txn.put('city/ulm', '126000'))
+ *
+ * for await (const { key } of node.changes({ prefix: 'city/', from: timestamp })) {
+ *   assert.equal(new TextDecoder().decode(key), 'city/ulm')
+ *   break // ends the feed
  * }
+ * ```
  */
 export interface Changes extends AsyncIterable<Change> {
   /**

@@ -47,6 +47,25 @@ export type HttpTransport = (call: HttpRequestOptions) => Promise<Pick<HttpClien
 /**
  * A client for PD's HTTP API, compatible with both StrataKV's PD and upstream PD. Any member accepts a request and
  * forwards it to the leader.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { PdHttpClient } from '@stratakv/client/pd-http'
+ * import { StorageNode } from '@stratakv/server'
+ *
+ * await using node = await StorageNode.open({
+ *   config: {
+ *     'storage.engine': 'memory',
+ *     'server.addr': '127.0.0.1:0',
+ *     'embedded-pd.addr': '127.0.0.1:0',
+ *   },
+ * })
+ * const { pd } = await node.serve()
+ *
+ * const client = new PdHttpClient({ endpoints: [pd!] })
+ * assert.equal((await client.get<{ count: number }>('/stores')).count, 1)
+ * ```
  */
 export class PdHttpClient {
   /** The member that last had a leader comes first. */

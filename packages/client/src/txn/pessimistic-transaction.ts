@@ -28,6 +28,24 @@ const validLockOptions = is.options<LockOptions>({ signal: is.abortSignal, lockW
  *
  * Keys written without a lock are locked at commit. As in an optimistic transaction, the commit then fails with
  * WriteConflictError if another transaction has committed a write to one of them since this one started.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import type { PessimisticTransaction } from '@stratakv/client'
+ * import { StorageNode } from '@stratakv/server'
+ *
+ * // An embedded node has the same methods as a client.
+ * await using node = await StorageNode.open({ config: { 'storage.engine': 'memory' } })
+ *
+ * async function increment(txn: PessimisticTransaction) {
+ *   const count = Number(new TextDecoder().decode(await txn.getForUpdate('count'))) + 1
+ *   txn.put('count', String(count))
+ *   return count
+ * }
+ * const calls = [1, 2, 3].map(() => node.txn(increment, { mode: 'pessimistic' }))
+ * assert.deepEqual((await Promise.all(calls)).sort(), [1, 2, 3])
+ * ```
  */
 export class PessimisticTransaction extends BaseTransaction {
   readonly #locks: HeldLocks

@@ -16,6 +16,19 @@ import { type TxnCallOptions, type TxnEnv, validCallOptions } from './txn-env.ts
  *
  * **Errors.** Any call may fail with InvalidArgumentError, SnapshotTooOldError, BackoffExhaustedError,
  * CallAbortedError, CallRejectedError or ClosedError.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { StorageNode } from '@stratakv/server'
+ *
+ * // An embedded node has the same methods as a client.
+ * await using node = await StorageNode.open({ config: { 'storage.engine': 'memory' } })
+ * await node.txn((txn) => txn.put('city', 'Ulm'))
+ * const snapshot = await node.snapshot()
+ * await node.txn((txn) => txn.put('city', 'Bonn'))
+ * assert.equal(new TextDecoder().decode(await snapshot.get('city')), 'Ulm')
+ * ```
  */
 export class Snapshot {
   readonly #env: TxnEnv

@@ -7,6 +7,24 @@ import { Committer } from './committer.ts'
 /**
  * An optimistic transaction, which acquires no locks until it commits. The commit fails with WriteConflictError if
  * another transaction has committed a write to one of its written keys since this one started.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict'
+ * import { StorageNode } from '@stratakv/server'
+ *
+ * // An embedded node has the same methods as a client.
+ * await using node = await StorageNode.open({ config: { 'storage.engine': 'memory' } })
+ * await node.txn((txn) => txn.put('balance', '10'))
+ *
+ * // After a conflict, the function runs again.
+ * const left = await node.txn(async (txn) => {
+ *   const balance = Number(new TextDecoder().decode(await txn.get('balance'))) - 3
+ *   txn.put('balance', String(balance))
+ *   return balance
+ * })
+ * assert.equal(left, 7)
+ * ```
  */
 export class Transaction extends BaseTransaction {
   /**

@@ -43,8 +43,16 @@ const unknownPaths = new Set([
  * compared with a running TiKV.
  *
  * @example
- * const modules = [...defaultModules(), strictMode()]
- * await using node = await StorageNode.open({ modules })
+ * ```ts
+ * import { strictMode } from '@stratakv/fault-injection'
+ * import { defaultModules, StorageNode } from '@stratakv/server'
+ *
+ * await using node = await StorageNode.open({
+ *   config: { 'storage.engine': 'memory' },
+ *   modules: [...defaultModules(), strictMode()],
+ * })
+ * await node.txn((txn) => txn.put('city', 'Ulm'))
+ * ```
  */
 export function strictMode(): Module<StrictMode> {
   return defineModule({

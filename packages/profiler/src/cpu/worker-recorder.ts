@@ -29,6 +29,25 @@ export interface WorkerResponse {
  * lost on `terminate`.
  *
  * @param port from {@link ContinuousProfiler.thread}, passed by the main thread in `workerData` and `transferList`
+ * @example
+ * ```ts
+ * import { once } from 'node:events'
+ * import { isMainThread, Worker, workerData } from 'node:worker_threads'
+ * import { createNodeFileSystem } from '@stratakv/file-io'
+ * import { profileThread, startProfiler } from '@stratakv/profiler'
+ *
+ * if (isMainThread) {
+ *   const fileSystem = createNodeFileSystem()
+ *   const profiler = await startProfiler({ fileSystem }, { directory: './profiles' })
+ *   const port = profiler.thread('resize-1')
+ *   const options = { workerData: port, transferList: [port] }
+ *   await once(new Worker(new URL(import.meta.url), options), 'exit')
+ *   await profiler.close()
+ * } else {
+ *   profileThread(workerData)
+ *   // The worker does its work here.
+ * }
+ * ```
  */
 export function profileThread(port: MessagePort): void {
   checkArgument('port', port, is.anyObject)

@@ -27,6 +27,17 @@ export interface MemoryBreakdown {
 /**
  * Divides the resident memory among the owners in `usages` and the runtime. Each byte is counted once: an owner in the
  * `js` space is subtracted from V8's totals.
+ *
+ * @example
+ * ```ts
+ * import { memoryBreakdown, ProcessMemoryMeter } from '@stratakv/profiler/memory'
+ *
+ * const meter = new ProcessMemoryMeter()
+ * const cache = Buffer.alloc(8 * 1024 * 1024, 1)
+ * const usage = { owner: 'cache', space: 'js', bytes: cache.length } as const
+ * const { owners } = memoryBreakdown(meter.measure(), [usage])
+ * console.log(owners.get('cache')) // 8388608
+ * ```
  */
 export function memoryBreakdown(process: ProcessMemory, usages: readonly MemoryUsage[]): MemoryBreakdown {
   const { residentBytes, mappedFileBytes, heapResidentBytes, heapUsedBytes, malloc } = process

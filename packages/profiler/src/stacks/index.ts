@@ -2,8 +2,6 @@
  * Decoding, encoding, merging and comparing pprof profiles. Runs in Node and in browsers.
  *
  * @packageDocumentation
- * @example
- * const hour = mergeProfiles(await Promise.all(files.map(decodeProfile)))
  */
 export type { Profile } from 'pprof-format'
 export { renderFlameGraphSvg } from './flame-graph-svg.ts'

@@ -2,7 +2,25 @@ import { concatBytes, systemClock, yieldToEventLoop } from '@stratakv/core'
 import { Profile } from 'pprof-format'
 import { chunked, createProfileChunk } from './profile-builder.ts'
 
-/** Decodes a pprof profile.proto message, gzipped or not. @throws if the gzip data is corrupted */
+/**
+ * Decodes a pprof profile.proto message, gzipped or not.
+ *
+ * @throws if the gzip data is corrupted
+ * @example
+ * ```ts
+ * import { createNodeFileSystem } from '@stratakv/file-io'
+ * import { startProfiler } from '@stratakv/profiler'
+ * import { decodeProfile, functionTotals, stackTree } from '@stratakv/profiler/stacks'
+ *
+ * const fileSystem = createNodeFileSystem()
+ * const profiler = await startProfiler({ fileSystem }, { directory: './profiles' })
+ * const profile = await decodeProfile(await profiler.capture('cpu', 200))
+ * await profiler.close()
+ *
+ * for (const { name, total } of functionTotals(stackTree(profile, 'wall')))
+ *   console.log(name, `${total / 1e6} ms`)
+ * ```
+ */
 export async function decodeProfile(bytes: Uint8Array): Promise<Profile> {
   const isGzip = bytes[0] === 0x1f && bytes[1] === 0x8b
   return Profile.decode(isGzip ? await pipeThrough(new DecompressionStream('gzip'), [bytes]) : bytes)
