@@ -65,7 +65,9 @@ async function handleCommand(command: Command): Promise<unknown> {
 }
 
 async function computeProfilerCpuFraction(profiles: Profiles): Promise<number> {
-  const stored = await Promise.all(profiles.list({ kind: 'cpu', thread: 'main' }).map((entry) => profiles.read(entry)))
+  const stored = await Promise.all(
+    (await profiles.list({ kind: 'cpu', thread: 'main' })).map((entry) => profiles.read(entry)),
+  )
   const decoded = await Promise.all(stored.filter((data) => data !== undefined).map(decodeProfile))
   const { root } = stackTree(mergeProfiles(decoded), 'cpu')
   return profilerCpuTime(root) / sumOf(root.callees.values(), ({ total }) => total)

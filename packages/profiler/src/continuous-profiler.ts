@@ -20,9 +20,8 @@ import { IntervalRecorder, type IntervalRecorderOptions, windowDurationMs } from
 import { type LoopMonitor, openLoopMonitor } from './loop-load.ts'
 import { type ContinuousProfiler, type ProfileKind, type Profiles, profileKindCheck } from './profile.ts'
 import { ProfilerError } from './profiler-error.ts'
-import type { LocateFrame } from './stacks/profile-builder.ts'
 import { encodeChunks } from './stacks/profile-codec.ts'
-import { ProfileStore } from './store/profile-store.ts'
+import { ProfileDirectory } from './store/profile-directory.ts'
 import type { RetentionLimits } from './store/retention.ts'
 
 /** The components that a profiler uses, such as the file system for its profiles. */
@@ -37,8 +36,6 @@ export interface ProfilerDeps {
   readonly telemetry?: Telemetry
   /** Supplies text for `activity` profiles, such as the application's queue lengths. Default: none. */
   readonly describeActivity?: () => string | undefined
-  /** Maps a frame of bundled code to its original source location. Default: frames are left unchanged. */
-  readonly locate?: LocateFrame
   /**
    * Called with the reason when profiles cannot be recorded or stored, and with `undefined` on recovery. Default:
    * ignored.
@@ -48,7 +45,7 @@ export interface ProfilerDeps {
 
 /** Options of {@link startProfiler}. */
 export interface ProfilerOptions extends RetentionLimits, IntervalRecorderOptions {
-  /** A directory for this profiler's exclusive use. Created if missing. */
+  /** A directory that holds only profiles. The processes of a service may share it. Created if missing. */
   readonly directory: string
   /** If false, nothing is recorded continuously; `capture` and the stored profiles still work. */
   readonly isEnabled: boolean
@@ -87,7 +84,6 @@ const profilerDepsCheck = is.object<ProfilerDeps>({
   random: is.optional(is.random),
   telemetry: is.optional(is.telemetry),
   describeActivity: is.optional(is.function),
-  locate: is.optional(is.function),
   onErrorChange: is.optional(is.function),
 })
 const optionsCheck = is.object<Partial<ProfilerOptions> & Pick<ProfilerOptions, 'directory'>>({
@@ -117,7 +113,9 @@ const adjustOptionsCheck = is.options<Partial<AdjustableOptions>>({
  * The first recording pauses the thread while V8 enumerates all functions in the heap: about 10 ms in a fresh process
  * and 150 ms in a large process under load. Start the profiler early.
  *
- * @throws FileIoError if the directory cannot be read
+ * Run Node with `--enable-source-maps` to see the sources of compiled or bundled code in the profiles.
+ *
+ * @throws FileIoError if the directory cannot be read or locked
  * @example
  * ```ts
  * import { writeFile } from 'node:fs/promises'
@@ -145,12 +143,11 @@ export async function startProfiler(
     telemetry: deps.telemetry ?? noTelemetry(),
     describeActivity: deps.describeActivity ?? (() => undefined),
     onErrorChange: deps.onErrorChange ?? (() => {}),
-    locate: deps.locate ?? ((frame) => frame),
   }
   const resolvedOptions = withDefaults<ProfilerOptions>({ ...profilerDefaults, directory: '' }, options)
   const profiler = new ProcessProfiler(
     resolvedDeps,
-    await ProfileStore.open(resolvedDeps, resolvedOptions),
+    await ProfileDirectory.open(resolvedDeps, resolvedOptions),
     resolvedOptions,
   )
   await profiler.adjust({})
@@ -178,7 +175,7 @@ const ignoreReportedError = () => {}
 
 class ProcessProfiler implements AdjustableProfiler {
   readonly #deps: ResolvedDeps
-  readonly #store: ProfileStore
+  readonly #directory: ProfileDirectory
   readonly #workers: WorkerProfileCollector
   readonly #closeController = new AbortController()
   #options: ProfilerOptions
@@ -189,18 +186,19 @@ class ProcessProfiler implements AdjustableProfiler {
   #heap: Promise<HeapSampler> | undefined
   #recording: Recording | undefined
   #cpuCaptureCount = 0
+  #closing: Promise<void> | undefined
   /** Serializes option changes. */
   #adjustQueue: Promise<void> = Promise.resolve()
 
-  constructor(deps: ResolvedDeps, store: ProfileStore, options: ProfilerOptions) {
+  constructor(deps: ResolvedDeps, directory: ProfileDirectory, options: ProfilerOptions) {
     this.#deps = deps
-    this.#store = store
+    this.#directory = directory
     this.#options = options
-    this.#workers = new WorkerProfileCollector(options.frequencyHz, deps.locate)
+    this.#workers = new WorkerProfileCollector(options.frequencyHz)
   }
 
   get profiles(): Profiles {
-    return this.#store
+    return this.#directory
   }
 
   thread(name: string): MessagePort {
@@ -214,7 +212,7 @@ class ProcessProfiler implements AdjustableProfiler {
       if (this.#closeController.signal.aborted) return
       const oldOptions = this.#options
       this.#options = withDefaults(oldOptions, options)
-      this.#store.setLimits(this.#options)
+      this.#directory.store.setLimits(this.#options)
       const isRecorderUnchanged = recorderOptionKeys.every((key) => oldOptions[key] === this.#options[key])
       if (isRecorderUnchanged && this.#recording !== undefined) return
       // Start the new recorder before stopping the old one, so that the sampler keeps running and avoids its startup
@@ -231,7 +229,7 @@ class ProcessProfiler implements AdjustableProfiler {
     checkArgument('durationMs', durationMs, is.anyNumber)
     if (signal !== undefined) checkArgument('signal', signal, is.abortSignal)
     this.#closeController.signal.throwIfAborted()
-    const { clock, describeActivity, locate } = this.#deps
+    const { clock, describeActivity } = this.#deps
     if (kind === 'activity') {
       return new TextEncoder().encode(formatActivity({ ...readActivity(), service: describeActivity() }))
     }
@@ -247,15 +245,21 @@ class ProcessProfiler implements AdjustableProfiler {
       const { frequencyHz } = this.#options
       const abortSignal =
         signal === undefined ? this.#closeController.signal : AbortSignal.any([signal, this.#closeController.signal])
-      const captureOptions = { frequencyHz, locate, durationMs, windowMs: windowDurationMs(frequencyHz) }
+      const captureOptions = { frequencyHz, durationMs, windowMs: windowDurationMs(frequencyHz) }
       return await encodeChunks(await recordCpu({ clock, sampler }, captureOptions, abortSignal))
     } finally {
       this.#cpuCaptureCount--
     }
   }
 
-  async close(): Promise<void> {
-    if (!this.#closeController.signal.aborted) this.#closeController.abort(new ClosedError('profiler'))
+  close(): Promise<void> {
+    // A second call must not release the directory while the first is still storing profiles.
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  async #close(): Promise<void> {
+    this.#closeController.abort(new ClosedError('profiler'))
     await this.#adjustQueue
     const recording = this.#recording
     this.#recording = undefined
@@ -264,7 +268,7 @@ class ProcessProfiler implements AdjustableProfiler {
     const cpu = this.#cpu
     this.#cpu = undefined
     await cpu?.then((sampler) => sampler.close(), ignoreReportedError)
-    await this.#store.close()
+    await this.#directory.close()
   }
 
   async #startRecording(): Promise<Recording | undefined> {
@@ -280,7 +284,7 @@ class ProcessProfiler implements AdjustableProfiler {
       const monitor = openLoopMonitor()
       const deps = {
         ...this.#deps,
-        store: this.#store,
+        store: this.#directory.store,
         cpu,
         heap,
         workers: this.#workers,
@@ -313,7 +317,7 @@ class ProcessProfiler implements AdjustableProfiler {
   }
 
   #heapSampler(): Promise<HeapSampler> {
-    this.#heap ??= openHeapSampler(this.#deps.locate)
+    this.#heap ??= openHeapSampler()
     return this.#heap
   }
 }

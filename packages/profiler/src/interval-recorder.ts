@@ -14,7 +14,7 @@ import { WindowRecorder } from './cpu/window-recorder.ts'
 import type { WorkerProfileCollector } from './cpu/worker-profile-collector.ts'
 import type { HeapSampler } from './heap/heap-sampler.ts'
 import type { LoopLoad, LoopMonitor } from './loop-load.ts'
-import type { LocateFrame, ProfileTimes } from './stacks/profile-builder.ts'
+import type { ProfileTimes } from './stacks/profile-builder.ts'
 import { encodeChunks } from './stacks/profile-codec.ts'
 import { mergeOldestHour, type ThreadHour } from './store/hourly-merge.ts'
 import type { ProfileStore } from './store/profile-store.ts'
@@ -29,7 +29,6 @@ export interface IntervalRecorderDeps {
   readonly heap: HeapSampler | undefined
   readonly workers: WorkerProfileCollector
   readonly monitor: LoopMonitor
-  readonly locate: LocateFrame
   /** Supplies the application's own text for `activity` profiles. */
   readonly describeActivity: () => string | undefined
   /** Called with errors that cause a profile to be lost and that are not reported elsewhere. */
@@ -88,7 +87,7 @@ export class IntervalRecorder {
   constructor(deps: IntervalRecorderDeps, options: IntervalRecorderOptions) {
     this.#deps = deps
     this.#options = options
-    this.#recorder = new WindowRecorder(deps.cpu, options.frequencyHz, deps.locate)
+    this.#recorder = new WindowRecorder(deps.cpu, options.frequencyHz)
     this.#pauseHistogram = deps.telemetry.histogram({
       name: 'stratakv_profiler_pause_seconds',
       help: 'Duration of main thread pauses caused by the profiler.',

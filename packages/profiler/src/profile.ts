@@ -14,6 +14,11 @@ export type ProfileKind = 'cpu' | 'heap' | 'activity'
 /** The metadata of one profile. Stored as JSON in the profile index. */
 export interface ProfileEntry {
   readonly kind: ProfileKind
+  /**
+   * Tells apart the processes that share a directory: absent for the first, then 1, 2 and so on. It is not a process
+   * ID: a new process takes the lowest free number.
+   */
+  readonly process?: number
   /** `main`, or a worker thread's role (its name without the number). Threads with the same role share a profile. */
   readonly thread: string
   /**
@@ -60,20 +65,22 @@ export interface MergeQuery {
   readonly thread?: string
 }
 
-/** The stored profiles. Old ones are deleted according to the age and size limits. */
+/** The stored profiles of all processes that share the directory. Age and size limits delete the old ones. */
 export interface Profiles {
-  /** Lists matching profiles, newest first. */
-  list(query?: ProfileQuery): readonly ProfileEntry[]
+  /** Lists matching profiles, newest first. @throws FileIoError */
+  list(query?: ProfileQuery): Promise<readonly ProfileEntry[]>
   /**
    * Returns a gzipped pprof profile.proto message, or UTF-8 text for `activity`. Returns `undefined` if the data has
    * been deleted or is corrupted.
    */
-  read(entry: Pick<ProfileEntry, 'kind' | 'thread' | 'unixMs' | 'durationMs'>): Promise<Uint8Array | undefined>
+  read(
+    entry: Pick<ProfileEntry, 'kind' | 'process' | 'thread' | 'unixMs' | 'durationMs'>,
+  ): Promise<Uint8Array | undefined>
   /**
    * Returns the `cpu` profiles that cover a time range without overlap, or the `heap` snapshots taken in that range.
    * Very long ranges are downsampled.
    */
-  covering(query: MergeQuery): readonly ProfileEntry[]
+  covering(query: MergeQuery): Promise<readonly ProfileEntry[]>
   /**
    * Merges the profiles of a time range: `cpu` profiles are summed and `heap` snapshots averaged. Merging one hour of a
    * busy process takes about a second of CPU time and yields to the event loop throughout. Returns `undefined` if there

@@ -47,7 +47,7 @@ describe('startProfiler', () => {
     await clock.advance(minute)
     await clock.advance(10_000)
     await profiler.close()
-    const entries = profiler.profiles.list({ kind: 'cpu' })
+    const entries = await profiler.profiles.list({ kind: 'cpu' })
     const began = Date.UTC(2026, 11, 23, 3, 12)
     expect(entries.map((entry) => [entry.unixMs - began, entry.durationMs, entry.thread, entry.state])).toEqual([
       [2 * minute, 10_000, 'main', 'finished'],
@@ -66,12 +66,12 @@ describe('startProfiler', () => {
     const { clock, profiler } = await start()
     await clock.advance(30_000 + minute)
     await profiler.close()
-    const activity = profiler.profiles.list({ kind: 'activity' })
+    const activity = await profiler.profiles.list({ kind: 'activity' })
     expect(activity).toHaveLength(2)
     expect(new TextDecoder().decode(await profiler.profiles.read(activity[0]!))).toMatch(
       /used_heap_size \d+[\s\S]*queue 7/,
     )
-    const heap = profiler.profiles.list({ kind: 'heap' })
+    const heap = await profiler.profiles.list({ kind: 'heap' })
     expect(heap).toHaveLength(2)
     const { sampleType, stringTable } = await decodeProfile((await profiler.profiles.read(heap[0]!))!)
     expect(sampleType.map(({ type }) => stringTable.strings[Number(type)])).toEqual(['inuse_objects', 'inuse_space'])
@@ -93,7 +93,7 @@ describe('startProfiler', () => {
       expect(timesOf(profile)).toEqual({ unixMs, durationMs: 2500 })
       expect(cpuOf(profile, 'burnInTest')).toBeGreaterThan(0)
       await profiler.close()
-      expect(profiler.profiles.list({ kind: 'cpu' })).toHaveLength(isEnabled ? 1 : 0)
+      expect(await profiler.profiles.list({ kind: 'cpu' })).toHaveLength(isEnabled ? 1 : 0)
     }
   })
 
@@ -140,7 +140,7 @@ describe('startProfiler', () => {
     await profiler.adjust({ isEnabled: true, intervalMs: 2 * minute })
     await clock.advance(2 * minute)
     await profiler.close()
-    expect(profiler.profiles.list({ kind: 'cpu' }).map(({ durationMs }) => durationMs)).toEqual([
+    expect((await profiler.profiles.list({ kind: 'cpu' })).map(({ durationMs }) => durationMs)).toEqual([
       100_000, 20_000, 10_000,
     ])
     clock.assertIdle()

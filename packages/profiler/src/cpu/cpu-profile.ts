@@ -69,8 +69,13 @@ function buildStacks(builder: ProfileBuilder, nodes: readonly Profiler.ProfileNo
   for (const { id, children = [] } of nodes) for (const child of children) callers.set(child, id)
   stacks.set(root.id, 0)
   const addonNames = addonFunctionNames()
+  // Node's own bindings have common names such as `run`, which an addon may have too. Only Node's modules call them.
+  const calledByNode = new Set(
+    nodes.flatMap(({ callFrame, children = [] }) => (callFrame.url.startsWith('node:') ? children : [])),
+  )
   for (const { id, callFrame } of others) {
-    const isAddon = callFrame.url === '' && callFrame.lineNumber < 0 && addonNames.has(callFrame.functionName)
+    const isNative = callFrame.url === '' && callFrame.lineNumber < 0
+    const isAddon = isNative && !calledByNode.has(id) && addonNames.has(callFrame.functionName)
     const frame = toFrame(isAddon ? { ...callFrame, functionName: '(native addon)' } : callFrame)
     stacks.set(id, builder.stack(stacks.get(callers.get(id)!)!, builder.frame(frame)))
   }

@@ -1,11 +1,9 @@
 import type { Clock } from '@stratakv/core'
 import type { Profile } from 'pprof-format'
-import type { LocateFrame } from '../stacks/profile-builder.ts'
 import type { CpuSampler } from './cpu-sampler.ts'
 import { WindowRecorder } from './window-recorder.ts'
 
 export interface CpuCaptureOptions {
-  readonly locate: LocateFrame
   readonly frequencyHz: number
   readonly durationMs: number
   /**
@@ -21,12 +19,12 @@ export interface CpuCaptureOptions {
  */
 export async function recordCpu(
   { clock, sampler }: { readonly clock: Clock; readonly sampler: CpuSampler },
-  { frequencyHz, durationMs, windowMs, locate }: CpuCaptureOptions,
+  { frequencyHz, durationMs, windowMs }: CpuCaptureOptions,
   signal: AbortSignal,
 ): Promise<Iterable<Profile>> {
   signal.throwIfAborted()
   const unixMs = clock.unixMs()
-  const recorder = new WindowRecorder(sampler, frequencyHz, locate)
+  const recorder = new WindowRecorder(sampler, frequencyHz)
   try {
     for (let remainingMs = durationMs; remainingMs > 0; remainingMs -= windowMs) {
       await delay(clock, Math.min(remainingMs, windowMs), signal)

@@ -1,6 +1,6 @@
 import type { Profiler } from 'node:inspector'
 import type { Profile } from 'pprof-format'
-import { type LocateFrame, ProfileBuilder, type ProfileTimes } from '../stacks/profile-builder.ts'
+import { ProfileBuilder, type ProfileTimes } from '../stacks/profile-builder.ts'
 import { addCpuProfile, cpuSampleTypes } from './cpu-profile.ts'
 import type { CpuRecording, CpuSampler } from './cpu-sampler.ts'
 
@@ -11,17 +11,14 @@ import type { CpuRecording, CpuSampler } from './cpu-sampler.ts'
 export class WindowRecorder {
   readonly #sampler: CpuSampler
   readonly #frequencyHz: number
-  readonly #locate: LocateFrame | undefined
   #window: CpuRecording
   /** Finished windows that have not been merged yet. */
   #finishedWindows: Profiler.Profile[] = []
-  #builder: ProfileBuilder
+  #builder = new ProfileBuilder(cpuSampleTypes)
 
-  constructor(sampler: CpuSampler, frequencyHz: number, locate?: LocateFrame) {
+  constructor(sampler: CpuSampler, frequencyHz: number) {
     this.#sampler = sampler
     this.#frequencyHz = frequencyHz
-    this.#locate = locate
-    this.#builder = this.#newBuilder()
     this.#window = sampler.begin()
   }
 
@@ -49,22 +46,18 @@ export class WindowRecorder {
   take(times: ProfileTimes): Iterable<Profile> {
     this.mergeFinishedWindows()
     const builder = this.#builder
-    this.#builder = this.#newBuilder()
+    this.#builder = new ProfileBuilder(cpuSampleTypes)
     return builder.chunks(times, { sampleType: cpuSampleTypes.at(-1)!, amount: 1e9 / this.#frequencyHz })
   }
 
   /** Discards the windows finished since the last `take`. */
   drop(): void {
     this.#finishedWindows = []
-    this.#builder = this.#newBuilder()
+    this.#builder = new ProfileBuilder(cpuSampleTypes)
   }
 
   /** Stops the current window. Only `take` may be called afterwards. */
   end(): void {
     this.#finishedWindows.push(this.#window.end())
-  }
-
-  #newBuilder(): ProfileBuilder {
-    return new ProfileBuilder(cpuSampleTypes, this.#locate)
   }
 }

@@ -1,6 +1,6 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads'
 import type { Profile } from 'pprof-format'
-import { type LocateFrame, nanosPerMs, type ProfileTimes } from '../stacks/profile-builder.ts'
+import { nanosPerMs, type ProfileTimes } from '../stacks/profile-builder.ts'
 import { decodeProfile } from '../stacks/profile-codec.ts'
 import { ProfileMerger } from '../stacks/profile-merge.ts'
 import type { WorkerCommand, WorkerResponse } from './worker-recorder.ts'
@@ -11,15 +11,13 @@ import type { WorkerCommand, WorkerResponse } from './worker-recorder.ts'
  */
 export class WorkerProfileCollector {
   readonly #frequencyHz: number
-  readonly #locate: LocateFrame
   readonly #ports = new Set<MessagePort>()
   #isRecording = false
   /** Encoded profiles received from the workers and not yet collected. Each worker sends one per `take` command. */
   #received: { readonly role: string; readonly profile: Uint8Array }[] = []
 
-  constructor(frequencyHz: number, locate: LocateFrame) {
+  constructor(frequencyHz: number) {
     this.#frequencyHz = frequencyHz
-    this.#locate = locate
   }
 
   /** Returns a port for one worker to pass to `profileThread`. */
@@ -62,7 +60,7 @@ export class WorkerProfileCollector {
     const received = this.#received
     this.#received = []
     for (const role of new Set(received.map((response) => response.role))) {
-      const merger = new ProfileMerger(this.#locate)
+      const merger = new ProfileMerger()
       for (const response of received.filter((other) => other.role === role)) {
         const profile = await decodeProfile(response.profile)
         profile.timeNanos = BigInt(times.unixMs) * nanosPerMs

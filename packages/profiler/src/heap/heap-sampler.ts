@@ -2,7 +2,7 @@ import type { HeapProfiler, Session } from 'node:inspector'
 import { getHeapStatistics } from 'node:v8'
 import type { Profile } from 'pprof-format'
 import { toFrame } from '../call-frame.ts'
-import { type LocateFrame, ProfileBuilder, type SampleType, type StackId } from '../stacks/profile-builder.ts'
+import { ProfileBuilder, type SampleType, type StackId } from '../stacks/profile-builder.ts'
 
 /** Samples live heap objects and records the stack that allocated each. */
 export interface HeapSampler {
@@ -33,8 +33,8 @@ const maxStackDepth = 64
  *
  * @throws if Node has no inspector either
  */
-export async function openHeapSampler(locate: LocateFrame): Promise<HeapSampler> {
-  return (await openPprofSampler(locate)) ?? (await openInspectorSampler(locate))
+export async function openHeapSampler(): Promise<HeapSampler> {
+  return (await openPprofSampler()) ?? (await openInspectorSampler())
 }
 
 const spaceType: SampleType = { type: 'inuse_space', unit: 'bytes' }
@@ -46,11 +46,13 @@ interface AllocationNode {
   readonly scriptName: string
   /** One-based. */
   readonly lineNumber?: number | undefined
+  /** One-based. */
+  readonly columnNumber?: number | undefined
   readonly allocations: readonly { readonly sizeBytes: number; readonly count: number }[]
   readonly children: readonly AllocationNode[]
 }
 
-async function openPprofSampler(locate: LocateFrame): Promise<HeapSampler | undefined> {
+async function openPprofSampler(): Promise<HeapSampler | undefined> {
   // The package is CommonJS, and fails to load if it has no binary for this platform.
   const module = await import('@datadog/pprof').catch(() => undefined)
   if (module === undefined) return undefined
@@ -59,12 +61,17 @@ async function openPprofSampler(locate: LocateFrame): Promise<HeapSampler | unde
   return {
     isLowOverhead: true,
     capture(unixMs) {
-      const builder = new ProfileBuilder([objectsType, spaceType], locate)
+      const builder = new ProfileBuilder([objectsType, spaceType])
       const addNode = (
-        { name, scriptName, lineNumber = 0, allocations, children }: AllocationNode,
+        { name, scriptName, lineNumber = 0, columnNumber = 0, allocations, children }: AllocationNode,
         caller: StackId,
       ) => {
-        const frame = toFrame({ functionName: name ?? '', url: scriptName, lineNumber: lineNumber - 1 })
+        const frame = toFrame({
+          functionName: name ?? '',
+          url: scriptName,
+          lineNumber: lineNumber - 1,
+          columnNumber: columnNumber - 1,
+        })
         const stack = builder.stack(caller, builder.frame(frame))
         for (const { sizeBytes, count } of allocations) builder.add(stack, [count, sizeBytes * count])
         for (const child of children) addNode(child, stack)
@@ -79,7 +86,7 @@ async function openPprofSampler(locate: LocateFrame): Promise<HeapSampler | unde
   }
 }
 
-async function openInspectorSampler(locate: LocateFrame): Promise<HeapSampler> {
+async function openInspectorSampler(): Promise<HeapSampler> {
   const { Session } = await import('node:inspector')
   const session = new Session()
   session.connect()
@@ -88,7 +95,7 @@ async function openInspectorSampler(locate: LocateFrame): Promise<HeapSampler> {
     isLowOverhead: false,
     capture(unixMs) {
       // The inspector does not report object counts.
-      const builder = new ProfileBuilder([spaceType], locate)
+      const builder = new ProfileBuilder([spaceType])
       const addNode = ({ callFrame, selfSize, children }: HeapProfiler.SamplingHeapProfileNode, caller: StackId) => {
         const stack = builder.stack(caller, builder.frame(toFrame(callFrame)))
         if (selfSize > 0) builder.add(stack, [selfSize])

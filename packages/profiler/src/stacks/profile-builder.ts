@@ -15,9 +15,6 @@ export interface Frame {
   readonly line: number
 }
 
-/** Maps a frame of generated code to its original source location. Must be as fast as a table lookup. */
-export type LocateFrame = (frame: Frame) => Frame
-
 /** The string labels of a sample, such as `thread` = `flush`. */
 export type Labels = Readonly<Record<string, string>>
 
@@ -48,12 +45,9 @@ export class ProfileBuilder {
   readonly #stackIds = new Map<number, StackId>()
   readonly #samples = new Map<string, Sample>()
 
-  readonly #locate: LocateFrame
-
   /** @param sampleTypes the initial sample types; add more with {@link ProfileBuilder.sampleTypeIndex} */
-  constructor(sampleTypes: readonly SampleType[] = [], locate: LocateFrame = (frame) => frame) {
+  constructor(sampleTypes: readonly SampleType[] = []) {
     this.#sampleTypes = [...sampleTypes]
-    this.#locate = locate
   }
 
   /**
@@ -70,8 +64,7 @@ export class ProfileBuilder {
   }
 
   /** Returns the ID of a frame, for {@link ProfileBuilder.stack}. Equal frames have the same ID. */
-  frame(runtimeFrame: Frame): number {
-    const { name, file, line } = this.#locate(runtimeFrame)
+  frame({ name, file, line }: Frame): number {
     const key = `${line}\n${file}\n${name}`
     const existing = this.#frames.get(key)
     if (existing !== undefined) return existing

@@ -3,7 +3,6 @@ import type { Label, Profile } from 'pprof-format'
 import {
   type Frame,
   type Labels,
-  type LocateFrame,
   nanosPerMs,
   ProfileBuilder,
   type ProfileTimes,
@@ -30,13 +29,9 @@ export function mergeProfiles(profiles: Iterable<Profile>): Profile {
 
 /** An incremental {@link mergeProfiles}, so that the profiles need not all be in memory at once. */
 export class ProfileMerger {
-  readonly #builder: ProfileBuilder
+  readonly #builder = new ProfileBuilder()
   readonly #times: ProfileTimes[] = []
   #period: { sampleType: SampleType; amount: number } | undefined
-
-  constructor(locate?: LocateFrame) {
-    this.#builder = new ProfileBuilder([], locate)
-  }
 
   add(profile: Profile): void {
     const { strings } = profile.stringTable

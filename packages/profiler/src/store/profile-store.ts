@@ -1,14 +1,15 @@
-import { type Clock, type FileSystem, type Instant, StrataError } from '@stratakv/core'
-import type { MergeQuery, ProfileEntry, ProfileQuery, Profiles } from '../profile.ts'
+import { type Clock, FileNotFoundError, type FileSystem, type Instant, StrataError } from '@stratakv/core'
+import type { ProfileEntry, ProfileQuery } from '../profile.ts'
 import { type RetentionLimits, type SegmentInfo, segmentsToDelete } from './retention.ts'
 import { parseSegmentName, Segment, segmentLocation } from './segment.ts'
-import { coveringEntries, mergeTimeRange } from './stored-merge.ts'
 
 export interface ProfileStoreDeps {
   readonly fileSystem: FileSystem
   readonly clock: Clock
   /** Called with the reason when profiles cannot be written, and with `undefined` on recovery. */
   readonly onErrorChange: (reason: string | undefined) => void
+  /** Frees space outside this store, before the store deletes profiles of its own. */
+  readonly beforeReclaim?: (options: ProfileStoreOptions) => Promise<void>
 }
 
 export interface ProfileStoreOptions extends RetentionLimits {
@@ -19,11 +20,30 @@ export interface ProfileStoreOptions extends RetentionLimits {
 /** How long to suspend writes after a failure. */
 const backoffMs = 5 * 60_000
 
+const tiers = ['recent', 'merged'] as const
+
+async function readSegments(fs: FileSystem, directory: string, range: ProfileQuery): Promise<Segment[]> {
+  const { from = 0, to = Number.POSITIVE_INFINITY } = range
+  // The owner may not have created a directory yet, or be deleting a segment.
+  const ignoreMissing = (error: unknown) => (error instanceof FileNotFoundError ? undefined : Promise.reject(error))
+
+  const segments: Segment[] = []
+  for (const tier of tiers) {
+    for (const { name } of (await fs.list(`${directory}/${tier}`).catch(ignoreMissing)) ?? []) {
+      const location = parseSegmentName(directory, tier, name)
+      if (location === undefined || location.endMs <= from || location.beginMs >= to) continue
+      const segment = await Segment.open(fs, location).catch(ignoreMissing)
+      if (segment !== undefined) segments.push(segment)
+    }
+  }
+  return segments
+}
+
 /**
  * On-disk profile storage with age and size limits. If the disk is full or failing, profiles are dropped; only `open`
  * and `read` can reject.
  */
-export class ProfileStore implements Profiles {
+export class ProfileStore {
   readonly #deps: ProfileStoreDeps
   #options: ProfileStoreOptions
   #segments: Segment[]
@@ -40,19 +60,22 @@ export class ProfileStore implements Profiles {
   /** Loads the existing segments, and finishes deletions that a crash interrupted. @throws FileIoError */
   static async open(deps: ProfileStoreDeps, options: ProfileStoreOptions): Promise<ProfileStore> {
     const { fileSystem: fs } = deps
+    for (const tier of tiers) await fs.createDirectory(`${options.directory}/${tier}`)
     const segments: Segment[] = []
-    for (const tier of ['recent', 'merged'] as const) {
-      const directory = `${options.directory}/${tier}`
-      await fs.createDirectory(directory)
-      for (const { name } of await fs.list(directory)) {
-        const location = parseSegmentName(options.directory, tier, name)
-        if (location === undefined) continue
-        const segment = await Segment.open(fs, location)
-        if (segment.entries.length > 0) segments.push(segment)
-        else await fs.removeDirectory(location.path)
-      }
+    for (const segment of await readSegments(fs, options.directory, {})) {
+      if (segment.entries.length > 0) segments.push(segment)
+      else await fs.removeDirectory(segment.path)
     }
     return new ProfileStore(deps, options, segments)
+  }
+
+  /** Loads a time range of a store that another process may be writing, and changes nothing. @throws FileIoError */
+  static async view(
+    deps: ProfileStoreDeps,
+    options: ProfileStoreOptions,
+    range: ProfileQuery,
+  ): Promise<Pick<ProfileStore, 'list' | 'read'>> {
+    return new ProfileStore(deps, options, await readSegments(deps.fileSystem, options.directory, range))
   }
 
   /** Total size of all profiles on disk. */
@@ -91,14 +114,6 @@ export class ProfileStore implements Profiles {
     return undefined
   }
 
-  covering(query: MergeQuery): readonly ProfileEntry[] {
-    return coveringEntries(this, query)
-  }
-
-  merged(query: MergeQuery): Promise<Uint8Array | undefined> {
-    return mergeTimeRange(this, query)
-  }
-
   /**
    * Stores a profile, deleting the oldest ones if necessary. If the write fails, the entry is listed as failed, with
    * the reason, until the process exits.
@@ -123,7 +138,7 @@ export class ProfileStore implements Profiles {
     const findSegment = () => this.#segments.find(({ path }) => path === location.path)
     let reason = this.#failure !== undefined && clock.now() < this.#failure.until ? this.#failure.reason : undefined
     try {
-      reason ??= await this.#reclaimSpace()
+      reason ??= await this.reclaimSpace()
       if (reason === undefined) {
         await fs.createDirectory(location.path)
         if (findSegment() === undefined) this.#segments.push(new Segment(fs, location))
@@ -146,11 +161,12 @@ export class ProfileStore implements Profiles {
 
   /**
    * Deletes the segments that exceed the retention limits. Returns an error message if there is still too little disk
-   * space.
+   * space. Must not overlap with a write.
    */
-  async #reclaimSpace(): Promise<string | undefined> {
+  async reclaimSpace(): Promise<string | undefined> {
     const { fileSystem: fs, clock } = this.#deps
     const { directory, minFreeBytes } = this.#options
+    await this.#deps.beforeReclaim?.(this.#options)
     const { availableBytes } = await fs.diskSpace(directory)
     const expired = new Set(segmentsToDelete(this.#segments, this.#options, clock.unixMs(), availableBytes))
     this.#segments = this.#segments.filter((segment) => !expired.has(segment))

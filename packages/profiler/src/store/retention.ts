@@ -13,7 +13,7 @@ export interface RetentionLimits {
   readonly recentRetentionMs: number
   /** How long hourly aggregates are kept. */
   readonly mergedRetentionMs: number
-  /** Maximum total size of all profiles. */
+  /** Maximum total size of the profiles of one process. */
   readonly maxBytes: number
   /** Disk space that must stay free. Profiles are deleted when less is available. */
   readonly minFreeBytes: number

@@ -108,6 +108,7 @@ export class Segment implements SegmentInfo {
 export interface SegmentLocation {
   readonly tier: SegmentInfo['tier']
   readonly path: string
+  readonly beginMs: number
   readonly endMs: number
 }
 
@@ -116,7 +117,7 @@ export function segmentLocation(directory: string, tier: SegmentInfo['tier'], un
   const lengthMs = tier === 'recent' ? hourMs : dayMs
   const beginMs = Math.floor(unixMs / lengthMs) * lengthMs
   const name = new Date(beginMs).toISOString().slice(0, tier === 'recent' ? 13 : 10)
-  return { tier, path: `${directory}/${tier}/${name}`, endMs: beginMs + lengthMs }
+  return { tier, path: `${directory}/${tier}/${name}`, beginMs, endMs: beginMs + lengthMs }
 }
 
 /** Parses a directory name created by {@link segmentLocation}. Returns `undefined` for other names. */

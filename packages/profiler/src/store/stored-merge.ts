@@ -30,13 +30,16 @@ export async function mergeStoredProfiles(
 const hourMs = 3_600_000
 
 /** Implements {@link Profiles.covering}. */
-export function coveringEntries(
+export async function coveringEntries(
   profiles: Pick<Profiles, 'list'>,
   { from, to, kind, thread }: MergeQuery,
-): readonly ProfileEntry[] {
-  const entries = profiles.list({ from: Math.max(0, from - hourMs), to, kind, ...(thread && { thread }) })
+): Promise<readonly ProfileEntry[]> {
+  const entries = await profiles.list({ from: Math.max(0, from - hourMs), to, kind, ...(thread && { thread }) })
   const range = { fromMs: from, toMs: to }
-  return kind === 'cpu' ? coveringProfiles(entries, range) : snapshotProfiles(entries, range)
+  if (kind === 'heap') return snapshotProfiles(entries, range)
+  const processes = new Set(entries.map(({ process }) => process))
+  const entriesOf = (process: number | undefined) => entries.filter((entry) => entry.process === process)
+  return [...processes].flatMap((process) => coveringProfiles(entriesOf(process), range))
 }
 
 /** Implements {@link Profiles.merged}. */
@@ -44,7 +47,7 @@ export async function mergeTimeRange(
   profiles: Pick<Profiles, 'list' | 'read'>,
   query: MergeQuery,
 ): Promise<Uint8Array | undefined> {
-  const { merger, count } = await mergeStoredProfiles(profiles, coveringEntries(profiles, query))
+  const { merger, count } = await mergeStoredProfiles(profiles, await coveringEntries(profiles, query))
   // Heap snapshots are averaged rather than summed.
   return count === 0 ? undefined : encodeChunks(merger.chunks(query.kind === 'cpu' ? 1 : count))
 }

@@ -51,4 +51,12 @@ test('does not name the function of a native addon, because V8 picks an arbitrar
     { id: 3, callFrame: frame(name) },
   ]
   expect(await wallOf({ nodes, samples: [2, 3], timeDeltas: [0, 30] })).toEqual({ '(native addon)': 30, [name]: 70 })
+
+  // One of Node's bindings keeps its name, although the addon has the same one.
+  const binding = [
+    { id: 1, callFrame: frame('(root)'), children: [3] },
+    { id: 3, callFrame: { ...frame('pbkdf2Sync'), url: 'node:internal/crypto/pbkdf2' }, children: [2] },
+    nodes[1]!,
+  ]
+  expect(await wallOf({ nodes: binding, samples: [2], timeDeltas: [0] })).toMatchObject({ [name]: 100 })
 })

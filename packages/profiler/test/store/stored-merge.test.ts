@@ -30,7 +30,7 @@ async function profilesOf(kind: 'cpu' | 'heap', values: readonly (number | undef
     }),
   )
   return {
-    list: ({ to = 0 } = {}) => entries.filter(({ unixMs }) => unixMs < to),
+    list: async ({ to = 0 } = {}) => entries.filter(({ unixMs }) => unixMs < to),
     read: async ({ unixMs }: Pick<ProfileEntry, 'unixMs'>) => files[unixMs / minute],
   }
 }

@@ -154,8 +154,8 @@ async function handleHeap({ request, activeProfiler }: PprofContext): Promise<Ht
 }
 
 /** Uses TiKV's format: one line per profile, newest first. */
-function handleHeapList({ activeProfiler }: PprofContext): HttpResponse {
-  const stored = activeProfiler.profiles.list({ kind: 'heap' }).filter(({ state }) => state === 'finished')
+async function handleHeapList({ activeProfiler }: PprofContext): Promise<HttpResponse> {
+  const stored = (await activeProfiler.profiles.list({ kind: 'heap' })).filter(({ state }) => state === 'finished')
   return textResponse(200, stored.map(({ unixMs }) => `heap-${unixMs}\t\t${new Date(unixMs).toISOString()}`).join('\n'))
 }
 

@@ -4,7 +4,6 @@ import { createMemoryDisk } from '@stratakv/memory'
 import type { AdjustableOptions, AdjustableProfiler, ContinuousProfiler } from '@stratakv/profiler'
 import { defineModule, type Module, type ModuleContext, StorageNode } from '@stratakv/server'
 import { type InternalStore, internalsOf } from '@stratakv/server/internal'
-import { loadBundleSourceMap } from './bundle-source-map.ts'
 import { profilingKeys } from './profiling-keys.ts'
 
 /** Options of {@link profiler}. */
@@ -114,8 +113,6 @@ async function start(
 ): Promise<AdjustableProfiler> {
   // Imported lazily to speed up startup.
   const { startProfiler } = await import('@stratakv/profiler')
-  // A bundle in CommonJS format has `__filename` instead of `import.meta`.
-  const locate = await loadBundleSourceMap(import.meta.filename ?? __filename)
   const logStorageStatus = (reason: string | undefined) => {
     if (reason === undefined) logger.info('resumed storing profiles')
     else logger.warn('cannot store profiles', { reason })
@@ -128,7 +125,6 @@ async function start(
       telemetry,
       describeActivity,
       onErrorChange: logStorageStatus,
-      ...(locate && { locate }),
     },
     {
       ...options,

@@ -47,7 +47,7 @@ function validateParameters(query: URLSearchParams): string | undefined {
 async function handleList(profiles: Profiles, query: URLSearchParams): Promise<HttpResponse> {
   const [from, to, kind, thread] = ['from', 'to', 'kind', 'thread'].map((name) => query.get(name))
   const report: ProfilesReport = {
-    profiles: profiles.list({
+    profiles: await profiles.list({
       ...(from && { from: Number(from) }),
       ...(to && { to: Number(to) }),
       ...(kind && { kind: kind as ProfileKind }),
@@ -81,7 +81,7 @@ async function handleMerged(profiles: Profiles, query: URLSearchParams): Promise
 async function handleFiles(profiles: Profiles, query: URLSearchParams): Promise<HttpResponse> {
   const mergeQuery = parseMergeQuery(query)
   if (typeof mergeQuery === 'string') return textResponse(400, `${mergeQuery}\n`)
-  const files = await Promise.all(profiles.covering(mergeQuery).map((entry) => profiles.read(entry)))
+  const files = await Promise.all((await profiles.covering(mergeQuery)).map((entry) => profiles.read(entry)))
   const chunks = files.filter((file) => file !== undefined).flatMap((file) => [encodeLengthPrefix(file), file])
   return { status: 200, contentType: 'application/octet-stream', body: concatBytes(...chunks) }
 }

@@ -39,7 +39,9 @@ it('starts automatically after the node, and applies config changes', async () =
   await node.changeConfig({ 'continuous-profiling.enable': false })
   await clock.advance(600_000)
   await close()
-  expect(profiles.list({ kind: 'cpu' })).toMatchObject([{ durationMs: 57_000, state: 'finished', thread: 'main' }])
+  expect(await profiles.list({ kind: 'cpu' })).toMatchObject([
+    { durationMs: 57_000, state: 'finished', thread: 'main' },
+  ])
   expect(await fs.stat('/data/profiles/recent/2026-12-23T03/data')).toBeDefined()
   clock.assertIdle()
 })

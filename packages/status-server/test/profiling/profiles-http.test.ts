@@ -17,11 +17,11 @@ const entry: ProfileEntry = {
 async function request(target: string, method = 'GET'): Promise<HttpResponse | undefined> {
   const { pathname: path, searchParams: query } = new URL(target, 'http://node')
   const profiles: Profiles = {
-    list: (given) => [{ ...entry, reason: JSON.stringify(given) }],
+    list: async (given) => [{ ...entry, reason: JSON.stringify(given) }],
     read: async (given) => {
       return given.unixMs === entry.unixMs ? new TextEncoder().encode(JSON.stringify(given)) : undefined
     },
-    covering: () => [entry, { ...entry, unixMs: 1 }, entry],
+    covering: async () => [entry, { ...entry, unixMs: 1 }, entry],
     merged: async (given) => (given.to > 5 ? new TextEncoder().encode(JSON.stringify(given)) : undefined),
   }
   const get = async () => ({ profiles }) as ContinuousProfiler

@@ -31,7 +31,7 @@ await Promise.all(
   }),
 )
 await profiler.close()
-const entries = profiler.profiles.list({ kind: 'cpu', thread: 'burner' })
+const entries = await profiler.profiles.list({ kind: 'cpu', thread: 'burner' })
 const names = new Set<string>()
 for (const entry of entries) {
   const data = await profiler.profiles.read(entry)
