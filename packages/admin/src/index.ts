@@ -4,6 +4,8 @@
  * @packageDocumentation
  */
 
+export { MvccCorruptionError, type RecordKind } from '@stratakv/mvcc'
+export { MetadataError, PdRequestError } from '@stratakv/pd-server'
 export { AdminError } from './admin-error.ts'
 export {
   type BackupOptions,

@@ -20,6 +20,7 @@ import { type ClientOptions, clientOptionsShape, createClient, type TikvClient }
 import { withOrigin } from './client-origin.ts'
 import { findKeyspace } from './keyspace/find-keyspace.ts'
 
+export { PdUnavailableError } from '@stratakv/grpc/pd-client'
 export type { GrpcRpcOptions }
 
 /** The cluster and keyspace to connect to, and the settings of the client. */

@@ -95,6 +95,7 @@ export {
   noMemoryLocks,
 } from './memory-locks.ts'
 export { type MemoryHolder, type MemoryReporter, MemoryTracker, type MemoryUsage } from './memory-tracker.ts'
+export { ParseError } from './parse-error.ts'
 export type {
   BootstrapOutcome,
   DownPeer,

@@ -23,7 +23,6 @@ export { checkEngineRange, createCorruptionError, engineWriteOptionsCheck, keyCh
 export { loggerCheck, logLevels, withComponent } from './logger.ts'
 export { withCatch, withFinally } from './maybe-promise.ts'
 export { getNewestVersion, seekNewestVersion } from './newest-version.ts'
-export { ParseError } from './parse-error.ts'
 export {
   backupFollowersPrefix,
   backupMarksPrefix,

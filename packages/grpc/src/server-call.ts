@@ -3,13 +3,14 @@ import {
   type Clock,
   FieldBudget,
   type MethodDefinition,
+  ParseError,
   type RpcCall,
   RpcStatusError,
   rpcStatus,
   StrataError,
   type Timer,
 } from '@stratakv/core'
-import { errorMessage, overLimit, ParseError } from '@stratakv/core/internal'
+import { errorMessage, overLimit } from '@stratakv/core/internal'
 import type { ActiveCalls } from './active-calls.ts'
 import type { CallScheduler } from './call-scheduler.ts'
 import { type CallOutcome, toTrailers } from './call-status.ts'

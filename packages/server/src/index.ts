@@ -13,6 +13,8 @@
 
 export { InvalidArgumentError } from '@stratakv/core'
 export { DiskHangError } from '@stratakv/file-io'
+export { GrpcSetupError, SecurityFilesError } from '@stratakv/grpc'
+export { MemberError } from '@stratakv/pd-server'
 export { RaftstoreError, StoreRemovedError } from '@stratakv/raftstore'
 export { ConfigError } from './config/config-error.ts'
 export type { CheckedConfig, ConfigSchema, KeyDescription, UnknownKey } from './config/config-schema.ts'

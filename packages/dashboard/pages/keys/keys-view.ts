@@ -1,5 +1,5 @@
-import { compareBytes } from '@stratakv/core'
-import { ParseError, toHex } from '@stratakv/core/internal'
+import { compareBytes, ParseError } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { InvalidKeyTextError, parseKey, parsePrefix } from '../../src/internal.ts'
 
 export const modes = {

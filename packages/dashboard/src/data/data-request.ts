@@ -1,4 +1,5 @@
-import { fromHex, ParseError } from '@stratakv/core/internal'
+import { ParseError } from '@stratakv/core'
+import { fromHex } from '@stratakv/core/internal'
 import { DashboardError } from '../dashboard-error.ts'
 
 /** The parameters that all Data page requests share. */
