@@ -6,7 +6,7 @@ import { readFile, rm } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { checkLinks } from '../site/links.mjs'
-import { exampleColumns, files, isPage, linkTo, root, siteDirectory } from '../site/pages.mjs'
+import { exampleColumns, files, isPage, linkTo, packages, root, siteDirectory } from '../site/pages.mjs'
 import { launchChromium } from './chromium.mjs'
 import { serveDirectory } from './static-server.mjs'
 
@@ -14,7 +14,7 @@ const screens = [
   { name: 'desktop', viewport: { width: 1280, height: 900 }, colorScheme: 'light' },
   { name: 'phone', viewport: { width: 390, height: 844 }, colorScheme: 'dark' },
 ]
-/** The page that each search must show among its first three results. The last one leaves VitePress's pages. */
+/** The page that each search must show among its first three results. */
 const searches = {
   ttl: 'guides/ttl.html',
   watch: 'guides/changes.html',
@@ -22,17 +22,18 @@ const searches = {
   plugin: 'guides/plugins.html',
   transaction: 'guides/transactions.html',
   'flow control': 'concepts/flow-control.html',
-  createMemoryRaftLog: 'api/functions/_stratakv_memory.createMemoryRaftLog.html',
+  createMemoryRaftLog: 'api/memory/functions/createMemoryRaftLog.html',
 }
 /** One page of each kind. These are also checked with axe, and get a screenshot. */
 const samplePages = ['index.html', 'guides/getting-started.html', 'concepts/raft-engine.html', 'benchmarks/index.html']
 const referencePages = [
-  'api/classes/_stratakv_server.StorageNode.html',
+  'api/server/classes/StorageNode.html',
   'api/index.html',
-  'api/modules/_stratakv_core.html',
-  'api/modules/_stratakv_kv.html',
-  'api/interfaces/_stratakv_core.KvEngine.html',
-  'api/functions/_stratakv_server.defineModule.html',
+  'api/core/index.html',
+  'api/kv/index.html',
+  'api/core/interfaces/KvEngine.html',
+  'api/profiler/functions/startProfiler.html',
+  'api/proto/kvrpcpb/index.html',
 ]
 
 const screenshotDirectory = join(root, 'docs', 'screenshots')
@@ -87,20 +88,15 @@ async function checkScreen({ name, ...options }) {
     await page.locator('.VPLocalSearchBox a.result').nth(rank).click()
     await page.waitForURL(links[rank])
     // VitePress names the content after its path.
-    await page
-      .locator(
-        expected.startsWith('api/')
-          ? '.tsd-page-title'
-          : `.vp-doc[class*="${expected.replace('.html', '').replace('/', '_')}"]`,
-      )
-      .waitFor()
+    await page.locator(`.vp-doc[class*="${expected.replace('.html', '').replaceAll('/', '_')}"]`).waitFor()
   }
+  await checkReference(page)
   await checkNavigation(page, fail)
   await screenshot('navigation')
 
   for (const file of [...samplePages, referencePages[0]]) {
     await open(page, file)
-    if (samplePages.includes(file)) await checkAccessibility(page, fail)
+    await checkAccessibility(page, fail)
     await screenshot(file)
   }
   await page.close()
@@ -128,8 +124,7 @@ async function checkLayouts() {
 
 /** Runs in the page. Returns the first line of each code box that scrolls although its lines are short enough. */
 function scrollingExamples(columns) {
-  // biome-ignore lint/performance/useDomNodeTextContent: TypeDoc separates lines with <br>
-  const linesOf = (box) => box.querySelector('code').innerText.split('\n')
+  const linesOf = (box) => box.querySelector('code').textContent.split('\n')
   return [...document.querySelectorAll('pre:has(code)')]
     .filter((box) => box.scrollWidth > box.clientWidth)
     .map(linesOf)
@@ -140,7 +135,7 @@ function scrollingExamples(columns) {
 /** Opens a page, and waits until Vue has taken it over. */
 async function open(page, file) {
   await page.goto(site + file)
-  if (!file.startsWith('api/')) await page.waitForFunction(() => document.querySelector('#app').__vue_app__)
+  await page.waitForFunction(() => document.querySelector('#app').__vue_app__)
 }
 
 /** Searches as a reader does. Resolves to the URLs of the results. */
@@ -164,6 +159,15 @@ async function checkNavigation(page, fail) {
   await sidebar.getByRole('link', { name: 'Backup and restore' }).click()
   await page.getByRole('heading', { level: 1, name: 'Backup and restore' }).waitFor()
   if (await menu.isVisible()) await menu.click()
+}
+
+/** A reference page shows the version of its package, and a thrown error leads to its page in another package. */
+async function checkReference(page) {
+  const { name, version } = packages.find((each) => each.name === '@stratakv/profiler')
+  await open(page, 'api/profiler/functions/startProfiler.html')
+  await page.getByText(`${name} ${version}`).waitFor()
+  await page.locator('#throws + *').getByRole('link', { name: 'FileIoError' }).click()
+  await page.getByRole('heading', { level: 1, name: 'FileIoError' }).waitFor()
 }
 
 async function checkAccessibility(page, fail) {

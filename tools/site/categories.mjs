@@ -28,6 +28,7 @@ export const exportCategories = {
     Maintenance: 'collectGarbage deleteKeyspace maintenance/*',
     Diagnosis: 'inspectDataDirectory doctor/*',
     'Disaster recovery': 'removeFailedStores recovery/*',
+    Errors: 'RecordKind',
   },
   'api-v2': { 'API versions': 'v2 v*', 'Keys and keyspaces': 'key*' },
   client: {
@@ -120,7 +121,7 @@ export const exportCategories = {
   },
   profiler: {
     Recording: 'startProfiler continuous-profiler.ts cpu/* interval-recorder.ts store/*',
-    Profiles: 'profile.ts loop-load.ts stacks/*',
+    Profiles: 'profile.ts loop-load.ts',
   },
   'profiler/memory': { 'Memory breakdown': 'memoryBreakdown *' },
   'profiler/stacks': { Profiles: 'decodeProfile *', Analysis: 'stacks/stack-tree.ts stacks/f*' },

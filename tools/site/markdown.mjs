@@ -3,7 +3,18 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { parse } from 'yaml'
 import { drawChart } from './charts.mjs'
-import { base, entryPointsOf, files, isPage, linkTo, packages, root, siteDirectory } from './pages.mjs'
+import {
+  base,
+  entryPointsOf,
+  files,
+  isPage,
+  isReferencePage,
+  linkTo,
+  packages,
+  root,
+  siteDirectory,
+  sitePath,
+} from './pages.mjs'
 
 /** The files and directories that pages link to, other than pages. */
 const linked = new Set()
@@ -49,9 +60,9 @@ function packageTable(md) {
   const rows = packages.map((manifest) => {
     const [main] = entryPointsOf(manifest)
     const name = anchor(linkToFile(manifest.directory), `<code>${manifest.name}</code>`)
-    return `<tr><td>${name}</td><td>${main ? anchor(main.link, 'API') : ''}</td><td>${md.renderInline(manifest.description)}</td></tr>`
+    return `<tr><td>${name}</td><td>${manifest.version}</td><td>${main ? anchor(main.link, 'API') : ''}</td><td>${md.renderInline(manifest.description)}</td></tr>`
   })
-  return `<table><thead><tr><th>Package</th><th>Reference</th><th>Description</th></tr></thead><tbody>${rows.join('')}</tbody></table>\n`
+  return `<table><thead><tr><th>Package</th><th>Version</th><th>Reference</th><th>Description</th></tr></thead><tbody>${rows.join('')}</tbody></table>\n`
 }
 
 /** A markdown-it plugin. */
@@ -60,6 +71,13 @@ export function repositoryMarkdown(md) {
     if (inlineMode) return
     const file = fileOf(env)
     const html = (content) => Object.assign(new Token('html_block', '', 0), { content })
+    if (isReferencePage(sitePath(file))) {
+      // Its links are already those of the site. Vue must not evaluate anything in a comment.
+      tokens.unshift(html('<div v-pre class="reference">\n'))
+      tokens.push(html('</div>\n'))
+      return
+    }
+
     for (const [index, token] of tokens.entries()) {
       if (token.type === 'fence' && token.info === 'chart') {
         tokens[index] = html(drawChart(Object.fromEntries(parse(token.content, { mapAsMap: true })), linkToFile))
@@ -79,10 +97,14 @@ export function repositoryMarkdown(md) {
       }
     }
     const manifest = packages.find(({ directory }) => file === `${directory}/README.md`)
-    const links = manifest ? referenceLinks(manifest) : []
-    if (links.length > 0) {
+    if (manifest !== undefined) {
+      const links = referenceLinks(manifest).join(' ')
       const afterTitle = tokens.findIndex(({ type }) => type === 'heading_close') + 1
-      tokens.splice(afterTitle, 0, html(`<p class="api-links">API reference: ${links.join(' ')}</p>\n`))
+      tokens.splice(
+        afterTitle,
+        0,
+        html(`<p class="api-links">Version ${manifest.version}${links && ` · API reference: ${links}`}</p>\n`),
+      )
     }
   })
 }

@@ -6,8 +6,12 @@ import { publicEntryPoints } from '../release/workspace.mjs'
 
 export const root = join(import.meta.dirname, '..', '..')
 export const siteDirectory = join(root, 'docs', 'site')
-/** What `reference.mjs` writes for VitePress: `public/api`, and `symbols.json` for the search index. */
+/** What `reference.mjs` writes for VitePress: the pages in `api`, and `reference.json`. */
 export const generatedDirectory = join(import.meta.dirname, 'generated')
+/** The `sidebars` of the API reference, and its `symbols` for the search index. */
+export const readReference = () => JSON.parse(readFileSync(join(generatedDirectory, 'reference.json'), 'utf8'))
+/** @param {string} path a path on the site */
+export const isReferencePage = (path) => path.startsWith('api/')
 /** The URL path of the site, with both slashes. For GitHub Pages, set `DOCS_BASE` to the repository's name. */
 export const base = `/${process.env.DOCS_BASE ?? ''}/`.replace(/\/+/g, '/')
 /** The longest line of an example. At the width of a desktop, a code box holds it without scrolling. */
@@ -23,6 +27,7 @@ export const isPage = (file) =>
 
 /** The path of a page on the site, with the extension `.md`. */
 export function sitePath(file) {
+  if (file.startsWith('tools/site/generated/')) return file.replace('tools/site/generated/', '')
   if (file === 'README.md') return 'overview.md'
   if (file === 'bench/README.md') return 'benchmarks/methods.md'
   return file
@@ -45,7 +50,7 @@ export function entryPointsOf(manifest) {
   return publicEntryPoints(manifest).map((name) => ({
     name,
     path: join(root, manifest.directory, manifest.exports[`.${name.slice(manifest.name.length)}`]['stratakv-source']),
-    link: `/api/modules/${name.replace(/[@/]/g, '_')}.html`,
+    link: `/api/${name.replace('@stratakv/', '')}/`,
   }))
 }
 
@@ -127,6 +132,7 @@ export function sidebars(benchmarks) {
   ])
   const conceptSidebar = [...conceptGroup, ...group('Reference', itemsOf('docs', references))]
   return {
+    ...readReference().sidebars,
     '/architecture': conceptSidebar,
     '/concepts/': conceptSidebar,
     '/benchmarks/': [

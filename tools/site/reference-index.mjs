@@ -1,6 +1,6 @@
 // Gives the indexes of the API reference their categories and summaries. Each function returns its problems.
 import { basename } from 'node:path'
-import { Comment, CommentTag, ReflectionCategory, ReflectionKind } from 'typedoc'
+import { Comment, ReflectionCategory, ReflectionKind } from 'typedoc'
 import { exportCategories, packageCategories } from './categories.mjs'
 import { categorize, firstSentence } from './categorize.mjs'
 
@@ -8,7 +8,7 @@ const maxSummaryLength = 160
 const editTable = 'edit tools/site/categories.mjs'
 const shortName = (name) => name.replace('@stratakv/', '')
 const category = (title, children) => Object.assign(new ReflectionCategory(title), { children })
-const targetOf = (symbol) => (symbol.isReference() ? symbol.getTargetReflectionDeep() : symbol)
+export const targetOf = (symbol) => (symbol.isReference() ? symbol.getTargetReflectionDeep() : symbol)
 const pathOf = (symbol) => symbol.project.getSymbolIdFromReflection(targetOf(symbol)).packagePath
 const isType = (symbol) => targetOf(symbol).kindOf([ReflectionKind.Interface, ReflectionKind.TypeAlias])
 const commentOf = (text) => new Comment([{ kind: 'text', text }])
@@ -28,22 +28,19 @@ export function indexProject(project) {
   ]
   const listed = new Set(project.categories.flatMap(({ children }) => children))
   return project.children.flatMap((module) =>
-    listed.has(module) ? summarize(module) : `${module.name} is not in packageCategories: ${editTable}`,
+    listed.has(module) ? checkSummary(module) : `${module.name} is not in packageCategories: ${editTable}`,
   )
 }
 
 /** The page of an entry point, which lists its exports. */
 export function indexModule(module) {
+  if (isGenerated(module)) return []
+
   // Functions, classes and constants come first, then types, and last the types of options.
   const rank = (symbol) => (/(Options|Deps|Supports)$/.test(symbol.name) ? 2 : Number(isType(symbol)))
   const symbols = (module.children ?? []).toSorted(
     (left, right) => rank(left) - rank(right) || left.name.localeCompare(right.name, 'en'),
   )
-  if (isGenerated(module)) {
-    const codecs = symbols.filter((symbol) => !isType(symbol))
-    module.categories = [category('Types', symbols.filter(isType)), category('Codecs and constants', codecs)]
-    return symbols.flatMap(summarize)
-  }
   const { categories, problems } = categorize(
     exportCategories[shortName(module.name)] ?? {},
     symbols.map((symbol) => ({
@@ -55,7 +52,12 @@ export function indexModule(module) {
   )
   const symbolOf = ({ symbol }) => symbol
   module.categories = categories.map(([title, members]) => category(title, members.map(symbolOf)))
-  return [...problems.map((problem) => `${module.name}: ${problem}: ${editTable}`), ...symbols.flatMap(summarize)]
+
+  // The page opens with the example of the export that a user starts with.
+  const [start] = module.categories.flatMap(({ children }) => children)
+  const example = start && documentationOf(start)?.getTag('@example')
+  if (example && !module.comment.getTag('@example')) module.comment.blockTags.push(example.clone())
+  return [...problems.map((problem) => `${module.name}: ${problem}: ${editTable}`), ...symbols.flatMap(checkSummary)]
 }
 
 /** A comment for something that {@link isGenerated}. */
@@ -70,22 +72,27 @@ export function generatedComment(symbol) {
   return commentOf(isCodec ? `Creates, encodes and decodes ${name}.` : `The values of ${name}.`)
 }
 
-/** The summary is the first sentence of the comment. TypeDoc's own choice, the first paragraph, is too long. */
-function summarize(symbol) {
+function documentationOf(symbol) {
   const target = targetOf(symbol)
-  let comment = [target, ...(target.signatures ?? [])].find((each) => each.comment?.summary.length > 0)?.comment
-  if (comment === undefined && isGenerated(target)) {
-    comment = generatedComment(target)
-    target.comment = comment
-  }
-  const what = `${symbol.getFriendlyFullName()} (${pathOf(symbol)})`
-  if (comment === undefined) return [`${what} has no summary: give it a doc comment`]
-  const summary = firstSentence(comment.summary)
-  if (symbol.isReference()) symbol.comment = new Comment([], [new CommentTag('@summary', summary)])
-  else comment.blockTags.push(new CommentTag('@summary', summary))
+  const written = [target, ...(target.signatures ?? [])].find((each) => each.comment?.summary.length > 0)?.comment
+  return written ?? (isGenerated(target) ? generatedComment(target) : undefined)
+}
 
-  const problems = symbol.kindOf(ReflectionKind.Namespace) ? (symbol.children ?? []).flatMap(summarize) : []
-  if (summary.map(({ text }) => text).join('').length > maxSummaryLength && !isGenerated(target))
+/** The summary is the first sentence of the comment. TypeDoc's own choice, the first paragraph, is too long. */
+export const summaryOf = (symbol) => firstSentence(documentationOf(symbol)?.summary ?? [])
+export const summaryTextOf = (symbol) =>
+  summaryOf(symbol)
+    .map(({ text }) => text)
+    .join('')
+
+function checkSummary(symbol) {
+  if (isGenerated(symbol)) return []
+  const what = `${symbol.getFriendlyFullName()} (${pathOf(symbol)})`
+  const { length } = summaryTextOf(symbol)
+  if (length === 0) return [`${what} has no summary: give it a doc comment`]
+
+  const problems = symbol.kindOf(ReflectionKind.Namespace) ? (symbol.children ?? []).flatMap(checkSummary) : []
+  if (length > maxSummaryLength)
     problems.push(`${what}: shorten the first sentence of its comment to ${maxSummaryLength} characters`)
   return problems
 }

@@ -1,11 +1,14 @@
-// Builds the API reference with TypeDoc, from one TypeScript program for all packages. Any warning fails the build.
+// Writes the API reference as Markdown for VitePress, from one TypeScript program for all packages. Any warning fails.
 // With --check, it only checks the categories, summaries, types and links, and writes nothing.
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { Application, Comment, ReflectionKind, RendererEvent } from 'typedoc'
-import { base, entryPointsOf, generatedDirectory, linkTo, packages, root } from './pages.mjs'
-import { generatedComment, indexModule, indexProject, isGenerated } from './reference-index.mjs'
+import { Application, Comment, RendererEvent } from 'typedoc'
+import { load as markdownPlugin } from 'typedoc-plugin-markdown'
+import { entryPointsOf, generatedDirectory, linkTo, packages } from './pages.mjs'
+import { linkThrownErrors } from './reference-errors.mjs'
+import { generatedComment, indexModule, indexProject, isGenerated, summaryTextOf } from './reference-index.mjs'
+import { isMessagePage, ReferenceRouter, ReferenceTheme } from './reference-markdown.mjs'
 import { typesWithoutPages } from './reference-types.mjs'
 
 const { check } = parseArgs({ options: { check: { type: 'boolean' } } }).values
@@ -21,25 +24,28 @@ function visit(manifest) {
 packages.forEach(visit)
 const entries = [...ordered].flatMap((manifest) => entryPointsOf(manifest).map((entry) => ({ ...entry, manifest })))
 
-const app = await Application.bootstrap({
-  name: 'StrataKV API reference',
+const app = await Application.bootstrapWithPlugins({
+  name: 'API reference',
+  plugin: [markdownPlugin],
   entryPoints: entries.map(({ path }) => path),
   // TypeDoc reads the sources, as the tests do. `npm run types` checks their types.
   tsconfig: join(import.meta.dirname, 'tsconfig.json'),
   excludeExternals: true,
   excludeInternal: true,
-  // The summary lacks the interfaces that extend a type alias, but their pages would link to it.
-  includeHierarchySummary: false,
   excludePrivate: true,
   excludeProtected: true,
   disableSources: true,
   readme: 'none',
-  customCss: join(import.meta.dirname, 'reference.css'),
-  favicon: join(root, 'docs', 'favicon.svg'),
-  highlightLanguages: ['ts', 'js', 'json', 'sh', 'toml'],
-  navigation: { includeCategories: true, includeFolders: false },
-  navigationLinks: { Home: base, Guides: `${base}guides/getting-started.html`, Packages: `${base}packages/` },
-  searchInComments: true,
+  out: join(generatedDirectory, 'api'),
+  theme: 'reference',
+  router: 'reference',
+  entryFileName: 'index',
+  excludeScopesInPaths: true,
+  hidePageHeader: true,
+  expandObjects: true,
+  expandParameters: true,
+  parametersFormat: 'table',
+  typeDeclarationFormat: 'table',
   validation: { notExported: false, invalidLink: true, invalidPath: true, rewrittenLink: true, notDocumented: false },
 })
 
@@ -55,35 +61,57 @@ for (const { name, manifest } of entries) {
   const module = project.children.find((child) => child.name === name)
   if (isGenerated(module)) module.comment = generatedComment(module)
   module.comment ??= new Comment([{ kind: 'text', text: manifest.description }])
-  const readme = base + linkTo(`${manifest.directory}/README.md`).slice(1)
+  const readme = linkTo(`${manifest.directory}/README.md`)
   module.comment.summary.push({
     kind: 'text',
     text: `\n\nSee [the package's page](${readme}) for examples and limits.`,
   })
 }
-const problems = [...indexProject(project), ...project.children.flatMap(indexModule), ...typesWithoutPages(project)]
+project.comment = new Comment([{ kind: 'text', text: 'Every public entry point, with the version of its package.' }])
+const problems = [
+  ...indexProject(project),
+  ...project.children.flatMap(indexModule),
+  ...typesWithoutPages(project),
+  ...linkThrownErrors(project),
+]
 for (const problem of problems) app.logger.error(problem)
 app.validate(project)
 const exitCode = () => (app.logger.hasErrors() || app.logger.hasWarnings() ? 1 : 0)
 if (check) process.exit(exitCode())
 
 rmSync(generatedDirectory, { recursive: true, force: true })
+app.renderer.defineTheme('reference', ReferenceTheme)
+app.renderer.defineRouter('reference', ReferenceRouter)
 let router
 app.renderer.on(RendererEvent.END, () => {
   router = app.renderer.router
 })
-await app.generateDocs(project, join(generatedDirectory, 'public', 'api'))
+await app.generateOutputs(project)
 process.exitCode = exitCode()
 
-// The wire messages would crowd out other results of the site's search. The reference's own search finds them.
+const linkOf = (symbol) => `/api/${router.getFullUrl(symbol)}`.replace(/(?<=\/)index\.md/, '').replace('.md', '.html')
+const itemOf = (symbol) => ({ text: symbol.name, link: linkOf(symbol) })
+const groupsOf = ({ categories }) =>
+  categories.map(({ title, children }, index) => ({ text: title, items: children.map(itemOf), collapsed: index > 0 }))
+const sidebars = { '/api/': groupsOf(project).map((group) => ({ ...group, collapsed: false })) }
+for (const module of project.children.filter(({ categories }) => categories !== undefined)) {
+  const overview = [
+    { text: 'Overview', link: linkOf(module) },
+    { text: 'All packages', link: '/api/' },
+  ]
+  sidebars[linkOf(module)] = [{ text: module.name, items: overview }, ...groupsOf(module)]
+}
+
+// Single wire messages would crowd out other search results, so they count as members of their page.
 const symbols = project.children.flatMap((module) =>
-  (module.children ?? [])
-    .filter((symbol) => !symbol.kindOf(ReflectionKind.Reference) && !isGenerated(symbol))
+  (isMessagePage(module) ? [module] : module.children)
+    .filter((symbol) => !symbol.isReference())
     .map((symbol) => ({
       module: module.name,
       name: symbol.name,
-      link: `/api/${router.getFullUrl(symbol)}`,
+      link: linkOf(symbol),
+      summary: summaryTextOf(symbol),
       members: (symbol.children ?? []).filter((member) => !member.flags.isInherited).map(({ name }) => name),
     })),
 )
-writeFileSync(join(generatedDirectory, 'symbols.json'), JSON.stringify(symbols))
+writeFileSync(join(generatedDirectory, 'reference.json'), JSON.stringify({ sidebars, symbols }))

@@ -1,17 +1,16 @@
 // One search index over the pages and the exported names. VitePress copies the source of these functions into the
 // browser, except those that start with `_`, so they cannot refer to anything outside themselves.
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { base, generatedDirectory, root } from './pages.mjs'
+import { base, generatedDirectory, readReference, root } from './pages.mjs'
 
-export const miniSearch = {
+const miniSearch = {
   /** The exported names are indexed as the sections of the package overview. Other pages are split by heading. */
   _splitIntoSections(file) {
     if (join(file) !== join(root, 'docs', 'packages', 'README.md')) return undefined
-    return JSON.parse(readFileSync(join(generatedDirectory, 'symbols.json'), 'utf8')).map((symbol) => ({
+    return readReference().symbols.map((symbol) => ({
       anchor: `symbol:${base}${symbol.link.slice(1)}`,
       titles: ['API', symbol.module, symbol.name],
-      text: symbol.members.join(' '),
+      text: [symbol.summary, ...symbol.members].join(' '),
     }))
   },
   options: {
@@ -31,5 +30,16 @@ export const miniSearch = {
       const weight = section.titles[0] === 'API' ? 0.5 : ({ guides: 4, concepts: 3 }[kind] ?? 1)
       return section.titles.length === 0 ? 2 * weight : weight
     },
+  },
+}
+
+export const searchOptions = {
+  detailedView: false,
+  disableQueryPersistence: true,
+  miniSearch,
+  /** The pages of the reference are found by their exported names, not by headings such as "Methods". */
+  _render(source, env, md) {
+    const html = join(env.path).startsWith(generatedDirectory) ? '' : md.render(source, env)
+    return env.frontmatter?.search === false ? '' : html
   },
 }

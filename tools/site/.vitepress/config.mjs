@@ -4,26 +4,21 @@ import { defineConfig } from 'vitepress'
 import { benchmarks } from '../charts.mjs'
 import { checkLinks } from '../links.mjs'
 import { publishLinkedFiles, repositoryMarkdown, slugify } from '../markdown.mjs'
-import { base, files, generatedDirectory, isPage, root, sidebars, siteDirectory, sitePath } from '../pages.mjs'
-import { miniSearch } from '../search.mjs'
+import { base, files, isPage, packages, root, sidebars, siteDirectory, sitePath } from '../pages.mjs'
+import { searchOptions } from '../search.mjs'
 
 export default defineConfig({
   title: 'StrataKV',
   description: 'A transactional key-value store in TypeScript, from one process to a cluster.',
   base,
   srcDir: root,
-  srcExclude: [
-    'docs/site/**',
-    'tools/site/**',
-    '**/target/**',
-    ...files.filter((file) => file.endsWith('.md') && !isPage(file)),
-  ],
+  srcExclude: ['docs/site/**', '**/target/**', ...files.filter((file) => file.endsWith('.md') && !isPage(file))],
   rewrites: sitePath,
   outDir: siteDirectory,
   metaChunk: true,
   router: { prefetchLinks: false },
   head: [['link', { rel: 'icon', href: `${base}favicon.svg` }]],
-  // `checkLinks` checks them instead, with their anchors and those of the API reference.
+  // `checkLinks` checks them instead, with their anchors.
   ignoreDeadLinks: true,
   markdown: {
     theme: { light: 'github-light-high-contrast', dark: 'github-dark-default' },
@@ -31,7 +26,7 @@ export default defineConfig({
     attrs: { disable: true },
     config: repositoryMarkdown,
   },
-  vite: { publicDir: join(generatedDirectory, 'public'), build: { chunkSizeWarningLimit: 2000 } },
+  vite: { build: { chunkSizeWarningLimit: 2000 } },
   themeConfig: {
     logo: { src: '/favicon.svg', alt: '' },
     nav: [
@@ -39,11 +34,15 @@ export default defineConfig({
       { text: 'Concepts', link: '/architecture.html', activeMatch: '^/(concepts/|architecture)' },
       { text: 'Benchmarks', link: '/benchmarks/', activeMatch: '^/benchmarks/' },
       { text: 'Packages', link: '/packages/', activeMatch: '^/packages/' },
-      { text: 'API', link: '/api/' },
+      { text: 'API', link: '/api/', activeMatch: '^/api/' },
+      {
+        text: `v${packages.find(({ name }) => name === 'stratakv').version}`,
+        link: '/packages/stratakv/changelog.html',
+      },
     ],
     sidebar: sidebars(benchmarks),
     outline: [2, 3],
-    search: { provider: 'local', options: { detailedView: false, disableQueryPersistence: true, miniSearch } },
+    search: { provider: 'local', options: searchOptions },
     footer: { message: 'Released under the Apache License 2.0.' },
   },
   buildEnd() {
