@@ -40,6 +40,16 @@ function cpuOf(profile: Profile, name: string): number {
 }
 
 describe('startProfiler', () => {
+  it('keeps the profiles of two profilers with one directory apart', async () => {
+    const deps = { fileSystem: createMemoryDisk({ random: seededRandom(1) }), clock: simulatedClock({ unixMs }) }
+    const first = await startProfiler(deps, { directory: '/profiles' })
+    const second = await startProfiler(deps, { directory: '/profiles' })
+    await deps.clock.advance(10_000)
+    await second.close()
+    await first.close()
+    expect((await first.profiles.list({ kind: 'cpu' })).map(({ process }) => process)).toEqual([undefined, 1])
+  })
+
   it('stores a clock-aligned profile per minute, including the partial first and last minutes', async () => {
     const { clock, profiler } = await start()
     burnInTest()

@@ -85,7 +85,7 @@ export class ProfileStore {
 
   /** Changes the limits. They are applied when the next profile is written. */
   setLimits(limits: RetentionLimits): void {
-    this.#options = { ...this.#options, ...limits }
+    this.#options = { ...limits, directory: this.#options.directory }
   }
 
   list({ from = 0, to = Number.POSITIVE_INFINITY, kind, thread }: ProfileQuery = {}): readonly ProfileEntry[] {
