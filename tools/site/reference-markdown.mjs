@@ -82,7 +82,7 @@ function index(context, model) {
 }
 
 /** A type and its codec have the same name, and share a section. */
-function messages({ partials }, { children = [] }) {
+function messages({ partials, helpers }, { children = [] }) {
   const field = ({ name, flags, type }) =>
     line(`${name}${flags.isOptional ? '?' : ''}: ${partials.someType(type).replaceAll('`', '')}`)
   const declaration = (symbol) => {
@@ -93,7 +93,8 @@ function messages({ partials }, { children = [] }) {
   }
   const section = (name) => {
     const symbols = children.filter((each) => each.name === name).map(targetOf)
-    return [`## ${name}`, `> ${symbols.map(declaration).join('<br>')}`]
+    const comments = symbols.map(({ comment }) => helpers.getCommentParts(comment?.summary ?? []))
+    return [`## ${name}`, `> ${symbols.map(declaration).join('<br>')}`, ...comments]
   }
   return blocks([...new Set(children.map(({ name }) => name))].sort().flatMap(section))
 }
