@@ -12,9 +12,13 @@ const mainEntryPoints = {
   'api-v2': 'v1 v1Ttl v2 keyspaceKey',
   client: 'connect createClient RawClient Transaction PessimisticTransaction Snapshot Changes PdHttpClient',
   core: 'systemClock seededRandom inProcessRpc',
+  'file-io': 'createNodeFileSystem',
   kv: 'open Database Subspace Transaction Watch Queue KeyvStore KvLevel kvDriver structuredCodec',
   'pd-scheduler': 'createScheduler createClusterView checkRegion Scheduler',
   profiler: 'startProfiler profileThread decodeProfile memoryBreakdown',
+  raft: 'startReplica SyncNode AsyncReadyNode MemoryRaftStorage DurableRaftStorage encodeMessage',
+  'raft-engine': 'openRaftEngine openKvRaftLog checkLog planRepair',
+  wasm: 'createChecksum createCompressor createKernels encodeBytes',
 }
 
 const root = join(import.meta.dirname, '..')
