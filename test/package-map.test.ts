@@ -126,7 +126,8 @@ describe('package map', () => {
       if (name === 'rocksdb-engine') declared.push('@harperfast/rocksdb-js')
       const optional = Object.keys(manifestOf(name).optionalDependencies ?? {})
       for (const path of sourcesBelow(join(directoryOf(name), 'src'))) {
-        const source = readFileSync(path, 'utf8')
+        // The examples in doc comments have imports of their own.
+        const source = readFileSync(path, 'utf8').replaceAll(/^ *\* .*/gm, '')
         for (const [, specifier] of source.matchAll(/^(?:import|export)[^'"]*from '([^'.][^']*)'/gm)) {
           if (specifier!.startsWith('node:')) continue
           expect(declared, `${path} imports ${specifier}`).toContain(packageOf(specifier!))
