@@ -94,7 +94,6 @@ it('a keyspace ID must fit into three bytes', async () => {
 it('lock waits reject invalid options at run time too', async () => {
   const deps = { clock: systemClock(), telemetry: noTelemetry() }
   const detector = createDeadlockDetector({ ...deps, client: inProcessDeadlockClient([]) })
-  await expectRejected('options.edgeTtlMs', detector, 'update', { edgeTtlMs: '1s' })
   await expectRejected('options.timeoutMs', createWaiterManager({ ...deps, detector }), 'update', { timeoutMs: 1 })
 })
 

@@ -115,6 +115,7 @@ export const exportCategories = {
     Configuration: 'pd-*',
   },
   'pessimistic-lock': {
+    'Locks for an application': 'KeyLocks key-locks.ts',
     'Lock table': 'createLockTable lock-table.ts',
     'Lock waits': 'waiter-manager.ts fingerprint.ts',
     'Deadlock detection': 'deadlock-detector.ts wait-for-graph.ts deadlock-client.ts',

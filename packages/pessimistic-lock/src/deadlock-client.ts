@@ -41,19 +41,23 @@ export interface DeadlockServer {
 export const deadlockClientCheck = is.implementing('DeadlockClient', 'connect')
 
 /**
- * Creates a client for stores that run in the same process. `stores` is iterated again for each new stream, so stores
- * may be added later.
+ * Creates a client for stores that run in the same process. `stores` is iterated again for each request, so stores may
+ * be added later. While none of them leads the first region, the first store detects the deadlocks.
  */
 export function inProcessDeadlockClient(stores: Iterable<DeadlockServer>): DeadlockClient {
   checkArgument('stores', stores, is.iterable)
+  const findLeader = () => {
+    const all = [...stores]
+    return all.find(({ isLeader }) => isLeader) ?? all[0]
+  }
   return {
     connect({ onDeadlock }) {
-      const leader = [...stores].find(({ isLeader }) => isLeader)
+      const leader = findLeader()
       if (leader === undefined) return undefined
       let isClosed = false
       return {
         send(request) {
-          if (isClosed || !leader.isLeader) return false
+          if (isClosed || leader !== findLeader()) return false
           const deadlock = leader.serve(request)
           if (deadlock !== undefined) onDeadlock(deadlock)
           return true

@@ -1,5 +1,6 @@
 /**
- * In-memory pessimistic locks, the lock waiter manager and the deadlock detector.
+ * Locks with deadlock detection: {@link KeyLocks} for an application, and the lock table, waiter manager and deadlock
+ * detector of a store.
  *
  * @packageDocumentation
  */
@@ -17,9 +18,10 @@ export {
   type DeadlockDetection,
   type DeadlockDetector,
   type DeadlockDetectorDeps,
-  type DeadlockDetectorOptions,
 } from './deadlock-detector.ts'
+export { LockDeadlockError, LockNotAwaitedError, LockWaitTimeoutError } from './errors.ts'
 export { fingerprint64 } from './fingerprint.ts'
+export { KeyLocks, type KeyLocksOptions, type LockTransaction } from './key-locks.ts'
 export {
   createLockTable,
   type LockTableDeps,

@@ -15,12 +15,13 @@ export interface LeaderStreamDeps {
   /** Error counter, labeled by error type. */
   readonly errors: Counter
   readonly onDeadlock: (deadlock: Deadlock) => void
+  /** Receives, in order, the requests for which no leader could be reached. */
+  readonly onUnsent: (request: DeadlockRequest) => void
 }
 
 /**
- * Sends requests to the detector leader in order. Requests that cannot be sent are dropped. A deadlock then goes
- * undetected until one of the waiting transactions times out and retries its lock request, which triggers detection
- * again.
+ * Sends requests to the detector leader in order. Requests that cannot be sent are dropped. A deadlock across
+ * stores then goes undetected until its waiters register their edges again.
  */
 export class LeaderStream {
   readonly #deps: LeaderStreamDeps
@@ -65,7 +66,7 @@ export class LeaderStream {
       this.#stream = undefined
       failedCount++
       // Drop the whole queue, because the remaining requests go to the same leader and would fail too.
-      if (failedCount === maxAttempts) this.#dropQueue()
+      if (failedCount >= maxAttempts) this.#dropQueue()
     }
     this.#isSending = false
   }
@@ -96,6 +97,6 @@ export class LeaderStream {
 
   #dropQueue(): void {
     this.#deps.errors.add(this.#queue.length, 'dropped')
-    this.#queue = []
+    for (const request of this.#queue.splice(0)) this.#deps.onUnsent(request)
   }
 }

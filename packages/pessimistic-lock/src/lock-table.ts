@@ -77,7 +77,24 @@ const lockTableOptionsCheck = is.options<LockTableOptions>({
 
 /**
  * Creates the in-memory pessimistic lock table of one store. Its `observer` must be registered with the store before
- * the first snapshot.
+ * the first snapshot. The table only stores locks, and checks no conflicts. To take locks, use {@link KeyLocks}.
+ *
+ * @example
+ * ```ts
+ * import { emptyBytes, noTelemetry } from '@stratakv/core'
+ * import { createLockTable } from '@stratakv/pessimistic-lock'
+ *
+ * const table = createLockTable({ telemetry: noTelemetry() })
+ * const epoch = { confVer: 1, version: 1 }
+ * const region = { id: 1, startKey: emptyBytes, endKey: emptyBytes, epoch, peers: [] }
+ * const term = 6
+ * table.observer.onBecomeLeader?.(region, term, true)
+ *
+ * const key = new TextEncoder().encode('seat 12')
+ * const lock = { primary: key, ttlMs: 3000, startTs: 1n, forUpdateTs: 1n, minCommitTs: 2n }
+ * const locks = table.forRegion(region, term)
+ * if (locks.get(key) === undefined) console.log(locks.acquire([{ key, lock }]))
+ * ```
  */
 export function createLockTable(deps: LockTableDeps, options: LockTableOptions = {}): MemoryLockTable {
   checkArgument('deps', deps, lockTableDepsCheck)

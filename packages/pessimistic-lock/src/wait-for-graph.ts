@@ -7,7 +7,7 @@ import { checkArgument, is } from '@stratakv/core/internal'
 // 1. If the waiter already has an unexpired edge to this holder, there can be no new cycle. Go to step 3.
 // 2. Search depth-first from the holder for the waiter. A path is a deadlock, and the new waiter is its victim. Its
 //    edge is not stored, which keeps the graph acyclic.
-// 3. Store the edge until its wait ends. It also expires, because the message that removes it can be lost.
+// 3. Store the edge until its wait ends. In a cluster it also expires, because the message that removes it can be lost.
 //
 // The graph only approximates the cluster's waits. A missing edge leaves a deadlock to the wait timeout, and a stale
 // one can abort a transaction needlessly. Neither affects isolation.
@@ -23,8 +23,8 @@ export interface Deadlock {
 /** The settings of a {@link WaitForGraph}. */
 export interface WaitForGraphOptions {
   /**
-   * An edge expires this long after it was last registered. Should be at least the lock wait timeout. Default: 1,000
-   * ms.
+   * An edge expires this long after it was last registered. Set it only if a removal can be lost, and then register
+   * each edge again before it expires. Default: edges never expire.
    */
   readonly edgeTtlMs?: number
   /**
@@ -51,12 +51,27 @@ interface EdgeGroup {
 }
 
 const waitForGraphOptionsCheck = is.options<WaitForGraphOptions>({
-  edgeTtlMs: is.nonNegative,
-  maxEdgeCount: is.nonNegative,
+  edgeTtlMs: is.number(1),
+  maxEdgeCount: is.number(1),
   partitionOf: is.function,
 })
 
-/** The wait-for graph, with cycle detection. It has no clock: callers pass the time, and `now` must never decrease. */
+/**
+ * The wait-for graph, with cycle detection. It has no clock: callers pass the time, and `now` must never decrease.
+ *
+ * @example
+ * ```ts
+ * import { fingerprint64, WaitForGraph } from '@stratakv/pessimistic-lock'
+ *
+ * const edge = (startTs: bigint, waitsForTs: bigint, name: string) => {
+ *   const key = new TextEncoder().encode(name)
+ *   return { startTs, waitsForTs, key, keyHash: fingerprint64(key), tag: Uint8Array.of() }
+ * }
+ * const graph = new WaitForGraph()
+ * graph.detect(edge(1n, 2n, 'seat 12'), 0)
+ * console.log(graph.detect(edge(2n, 1n, 'seat 13'), 0)?.chain.length) // 2
+ * ```
+ */
 export class WaitForGraph {
   /** May be changed at any time. The new TTL also applies to existing edges. */
   edgeTtlMs: number
@@ -69,7 +84,7 @@ export class WaitForGraph {
 
   constructor(options: WaitForGraphOptions = {}) {
     checkArgument('options', options, waitForGraphOptionsCheck)
-    const { edgeTtlMs = 1_000, maxEdgeCount = 100_000, partitionOf = () => 0 } = options
+    const { edgeTtlMs = Number.POSITIVE_INFINITY, maxEdgeCount = 100_000, partitionOf = () => 0 } = options
     this.#partitionOf = partitionOf
     this.edgeTtlMs = edgeTtlMs
     this.#maxEdgeCount = maxEdgeCount

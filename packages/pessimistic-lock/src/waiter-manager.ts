@@ -2,10 +2,10 @@ import {
   type Clock,
   equalBytes,
   type Instant,
+  type LockRelease,
+  type LockWait,
   type LockWaitResult,
   type Telemetry,
-  type Timer,
-  type Timestamp,
   type WaiterManager,
   type WaitForEdge,
 } from '@stratakv/core'
@@ -13,6 +13,7 @@ import { checkArgument, is } from '@stratakv/core/internal'
 import { hashKey } from '@stratakv/mvcc'
 import { type DeadlockDetection, deadlockDetectionCheck } from './deadlock-detector.ts'
 import { fingerprint64 } from './fingerprint.ts'
+import { KeyWaiters, timeoutResult } from './key-waiters.ts'
 
 /** The components that a waiter manager uses. */
 export interface WaiterManagerDeps {
@@ -50,23 +51,18 @@ export interface ConfigurableWaiterManager extends WaiterManager {
 /** Maximum number of concurrent waits. Further waits end immediately with `timeout`. */
 const maxWaitCount = 100_000
 
-const timeoutResult: LockWaitResult = { type: 'timeout' }
-
-/** One waiter. `result` is what it receives at its deadline. */
-interface Waiter extends ActiveWait {
-  edge: WaitForEdge
-  readonly hash: number
-  readonly isFirstLock: boolean
-  result: LockWaitResult
-  readonly deadline: Instant
-  /** True from a release of the key until it is locked again. */
-  isReleased: boolean
-  timer: Timer | undefined
-  /** True if the edge is registered with the detector. */
-  isRegistered: boolean
-  readonly resolve: (result: LockWaitResult) => void
-}
-
+const waitCheck = is.object<LockWait>({
+  key: is.bytes,
+  startTs: is.uint64,
+  lockTs: is.uint64,
+  deadline: is.anyNumber,
+  isFirstLock: is.boolean,
+  tag: is.bytes,
+  signal: is.optional(is.implementing('AbortSignal', 'addEventListener')),
+})
+const locksShape = { startTs: is.uint64, keys: is.byteArrays }
+const locksCheck = is.having(locksShape)
+const releaseCheck = is.having<LockRelease>({ ...locksShape, commitTs: is.uint64 })
 const waiterManagerDepsCheck = is.object<WaiterManagerDeps>({
   clock: is.clock,
   detector: deadlockDetectionCheck,
@@ -79,8 +75,24 @@ const waiterManagerOptionsCheck = is.options<WaiterManagerOptions>({
 
 /**
  * Creates the waiter manager of one store. Waking a transaction does not grant it the lock: the request is retried,
- * by the store (fair locking) or by the client, and the first request to arrive acquires the lock. `detector` must not be shared, because it supports only
- * one listener.
+ * by the store (fair locking) or by the client, and the first request to arrive acquires the lock. For locks that are
+ * granted, use {@link KeyLocks}.
+ *
+ * @throws {@link InvalidArgumentError} when an option is invalid, or another waiter manager uses `detector`
+ * @example
+ * ```ts
+ * import { emptyBytes, noTelemetry, systemClock } from '@stratakv/core'
+ * import { createDeadlockDetector, createWaiterManager } from '@stratakv/pessimistic-lock'
+ *
+ * const deps = { clock: systemClock(), telemetry: noTelemetry() }
+ * const waits = createWaiterManager({ ...deps, detector: createDeadlockDetector(deps) })
+ *
+ * const key = new TextEncoder().encode('seat 12')
+ * const request = { key, deadline: Infinity, isFirstLock: false, tag: emptyBytes }
+ * const waiting = waits.wait({ ...request, startTs: 2n, lockTs: 1n })
+ * waits.release({ startTs: 1n, commitTs: 3n, keys: [key] })
+ * console.log((await waiting).type) // released
+ * ```
  */
 export function createWaiterManager(
   deps: WaiterManagerDeps,
@@ -91,8 +103,8 @@ export function createWaiterManager(
   const { clock, detector, telemetry } = deps
   let { waitTimeoutMs = 1_000, wakeUpDelayMs = 20 } = options
   let isClosed = false
-  /** Waiters by key hash, in arrival order. */
-  const waiters = new Map<number, Set<Waiter>>()
+  /** The keys that have waiters, by hash. */
+  const waiters = new Map<number, readonly KeyWaiters[]>()
   let waitCount = 0
   const taskCounter = telemetry.counter({
     name: 'tikv_lock_manager_task_counter',
@@ -115,70 +127,25 @@ export function createWaiterManager(
   }
   updateMetrics()
 
-  function waitersFor(key: Uint8Array): readonly Waiter[] {
-    return [...(waiters.get(hashKey(key)) ?? [])].filter(({ edge }) => equalBytes(edge.key, key))
+  function waitersFor(key: Uint8Array): KeyWaiters | undefined {
+    return waiters.get(hashKey(key))?.find((each) => equalBytes(each.key, key))
   }
 
-  function add(waiter: Waiter): void {
-    const bucket = waiters.get(waiter.hash)
-    if (bucket === undefined) waiters.set(waiter.hash, new Set([waiter]))
-    else bucket.add(waiter)
-    waitCount++
-    updateMetrics()
+  function addKey(key: Uint8Array): KeyWaiters {
+    const hash = hashKey(key)
+    const added = new KeyWaiters(deps, new Uint8Array(key))
+    waiters.set(hash, [...(waiters.get(hash) ?? []), added])
+    return added
   }
 
-  /** Ends the wait with `result`, unless it has already ended. */
-  function finish(waiter: Waiter, result: LockWaitResult): void {
-    const bucket = waiters.get(waiter.hash)
-    if (!bucket?.delete(waiter)) return
-    if (bucket.size === 0) waiters.delete(waiter.hash)
-    waitCount--
-    updateMetrics()
-    waiter.timer?.cancel()
-    unregisterEdge(waiter)
-    waiter.resolve(result)
+  function removeKey(removed: KeyWaiters): void {
+    const hash = hashKey(removed.key)
+    const others = waiters.get(hash)!.filter((each) => each !== removed)
+    if (others.length === 0) waiters.delete(hash)
+    else waiters.set(hash, others)
   }
 
-  /**
-   * Removes the waiter's edge from the detector. TiKV also removes all edges of a transaction when it releases locks.
-   * We do not, because every edge is already removed with its waiter, and a transaction that releases one lock while
-   * waiting for another must stay in the graph.
-   */
-  function unregisterEdge(waiter: Waiter): void {
-    if (waiter.isRegistered) detector.cleanUpWaitFor(waiter.edge)
-    waiter.isRegistered = false
-  }
-
-  /** Ends the wait at `time` or at its deadline, whichever comes first. */
-  function wakeAt(waiter: Waiter, time: Instant): void {
-    waiter.timer?.cancel()
-    waiter.timer = clock.after(Math.min(time, waiter.deadline) - clock.now(), () => finish(waiter, waiter.result))
-  }
-
-  /** Makes the remaining waiters of a released key wait for its new holder. */
-  function onLocked(key: Uint8Array, holderTs: Timestamp): void {
-    for (const waiter of waitersFor(key)) {
-      if (!waiter.isReleased || waiter.edge.startTs === holderTs || !waiters.get(waiter.hash)?.has(waiter)) continue
-      waiter.isReleased = false
-      waiter.edge = { ...waiter.edge, waitsForTs: holderTs }
-      waiter.isRegistered = !waiter.isFirstLock
-      wakeAt(waiter, waiter.deadline)
-      if (waiter.isRegistered) detector.detect(waiter.edge)
-    }
-  }
-
-  detector.listen(({ deadlockKeyHash, chain }) => {
-    const closingEdge = chain.at(-1)!
-    for (const waiter of waitersFor(closingEdge.key)) {
-      const { startTs, waitsForTs } = waiter.edge
-      // The deadlock report may be stale: the lock may have been released since, or the report may concern a different
-      // wait for this key.
-      if (startTs !== closingEdge.startTs || waitsForTs !== closingEdge.waitsForTs || waiter.isReleased) continue
-      // The edge closed a cycle, so the detector did not store it.
-      waiter.isRegistered = false
-      finish(waiter, { type: 'deadlock', deadlockKeyHash, chain })
-    }
-  })
+  detector.listen((deadlock) => waitersFor(deadlock.chain.at(-1)!.key)?.onDeadlock(deadlock))
 
   return {
     supports: { waits: true },
@@ -187,84 +154,65 @@ export function createWaiterManager(
       return waitCount === 0
     },
 
-    async wait({ key, startTs, lockTs, deadline, isFirstLock, tag, signal }) {
+    async wait(wait) {
+      checkArgument('wait', wait, waitCheck)
+      const { startTs, lockTs, isFirstLock, tag, signal } = wait
       const startedAt = clock.now()
       taskCounter.add(1, 'wait_for')
       // A retry from the same transaction supersedes its earlier wait for this key.
-      for (const waiter of waitersFor(key)) if (waiter.edge.startTs === startTs) finish(waiter, timeoutResult)
-      onLocked(key, lockTs)
-      if (isClosed || deadline <= startedAt || signal?.aborted || waitCount >= maxWaitCount) return timeoutResult
-      const keyCopy = new Uint8Array(key)
-      const edge = {
-        startTs,
-        waitsForTs: lockTs,
-        key: keyCopy,
-        keyHash: fingerprint64(keyCopy),
-        tag: new Uint8Array(tag),
-      }
-      let onAbort = () => {}
-      const resultPromise = new Promise<LockWaitResult>((resolve) => {
-        const [hash, isRegistered] = [hashKey(keyCopy), !isFirstLock]
-        const waiter: Waiter = {
-          edge,
-          startedAt,
-          hash,
-          result: timeoutResult,
-          deadline: Math.min(deadline, startedAt + waitTimeoutMs),
-          isFirstLock,
-          isReleased: false,
-          timer: undefined,
-          isRegistered,
-          resolve,
-        }
-        onAbort = () => finish(waiter, timeoutResult)
-        add(waiter)
-        wakeAt(waiter, waiter.deadline)
-      })
+      waitersFor(wait.key)?.end(startTs, timeoutResult)
+      waitersFor(wait.key)?.onLocked(lockTs)
+      if (isClosed || wait.deadline <= startedAt || signal?.aborted || waitCount >= maxWaitCount) return timeoutResult
+
+      const keyWaiters = waitersFor(wait.key) ?? addKey(wait.key)
+      const { key } = keyWaiters
+      const onAbort = () => keyWaiters.end(startTs, timeoutResult)
       signal?.addEventListener('abort', onAbort)
-      // `detect` may report a deadlock synchronously, so the waiter must already be in the table.
-      if (!isFirstLock) detector.detect(edge)
-      const result = await resultPromise
-      signal?.removeEventListener('abort', onAbort)
+      waitCount++
+      updateMetrics()
+
+      const result = await new Promise<LockWaitResult>((resolve) =>
+        keyWaiters.add({
+          edge: { startTs, waitsForTs: lockTs, key, keyHash: fingerprint64(key), tag: new Uint8Array(tag) },
+          startedAt,
+          deadline: Math.min(wait.deadline, startedAt + waitTimeoutMs),
+          isFirstLock,
+          onEnd(result) {
+            signal?.removeEventListener('abort', onAbort)
+            if (keyWaiters.isEmpty) removeKey(keyWaiters)
+            waitCount--
+            updateMetrics()
+            resolve(result)
+          },
+        }),
+      )
       lifetimeHistogram.observe((clock.now() - startedAt) / 1_000)
       return result
     },
 
-    release({ startTs: lockTs, commitTs, keys }) {
+    release(release) {
       // Fast path: usually no transaction is waiting.
       if (waitCount === 0) return
+      checkArgument('release', release, releaseCheck)
       taskCounter.add(1, 'wake_up')
-      const delayedUntil = clock.now() + wakeUpDelayMs
-      for (const key of keys) {
-        let oldest: Waiter | undefined
-        const keyWaiters = waitersFor(key)
-        for (const waiter of keyWaiters) {
-          waiter.result = { type: 'released', lockTs, commitTs }
-          // The waiter no longer waits for the releasing transaction. After its retry, it may wait for another
-          // transaction.
-          unregisterEdge(waiter)
-          if (oldest === undefined || waiter.edge.startTs < oldest.edge.startTs) oldest = waiter
-        }
-        for (const waiter of keyWaiters) {
-          if (waiter === oldest) finish(waiter, waiter.result)
-          else if (!waiter.isReleased) wakeAt(waiter, delayedUntil)
-          waiter.isReleased = true
-        }
-      }
+      const result = { type: 'released', lockTs: release.startTs, commitTs: release.commitTs } as const
+      for (const key of release.keys) waitersFor(key)?.onReleased(result, wakeUpDelayMs)
     },
 
-    onAcquired({ startTs, keys }) {
-      if (waitCount > 0) for (const key of keys) onLocked(key, startTs)
-    },
-
-    cancel({ startTs, keys }) {
+    onAcquired(locks) {
       if (waitCount === 0) return
-      for (const key of keys)
-        for (const waiter of waitersFor(key)) if (waiter.edge.startTs === startTs) finish(waiter, timeoutResult)
+      checkArgument('locks', locks, locksCheck)
+      for (const key of locks.keys) waitersFor(key)?.onLocked(locks.startTs)
+    },
+
+    cancel(waits) {
+      if (waitCount === 0) return
+      checkArgument('waits', waits, locksCheck)
+      for (const key of waits.keys) waitersFor(key)?.end(waits.startTs, timeoutResult)
     },
 
     get activeWaits() {
-      return [...waiters.values()].flatMap((bucket) => [...bucket])
+      return [...waiters.values()].flat().flatMap(({ activeWaits }) => activeWaits)
     },
 
     update(newOptions) {
@@ -275,7 +223,7 @@ export function createWaiterManager(
 
     close() {
       isClosed = true
-      for (const bucket of [...waiters.values()]) for (const waiter of [...bucket]) finish(waiter, timeoutResult)
+      for (const keyWaiters of [...waiters.values()].flat()) keyWaiters.endAll(timeoutResult)
     },
   }
 }

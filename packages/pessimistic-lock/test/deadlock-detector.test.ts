@@ -1,9 +1,11 @@
 import { noTelemetry } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import {
+  createDeadlockDetector,
   createWaiterManager,
   type Deadlock,
   type DeadlockClient,
+  type DeadlockDetector,
   type DeadlockRequest,
   type DeadlockServer,
   type DeadlockStreamListener,
@@ -107,12 +109,11 @@ describe('the deadlock detector', () => {
     expect(found).toEqual([])
   })
 
-  it('expires an edge after the updated TTL', async () => {
+  it('expires an edge that is not registered again', async () => {
     const clock = simulatedClock()
     const detector = openLeader(clock)
-    detector.update({ edgeTtlMs: 100 })
     detector.detect(edgeOf(2n, 1n))
-    await clock.advance(100)
+    await clock.advance(1000)
     expect(detector.serve({ type: 'detect', edge: edgeOf(1n, 2n) })).toBe(undefined)
   })
 })
@@ -189,5 +190,63 @@ describe('a store that sends its waits to the detector leader', () => {
     expect(sent).toEqual(['close'])
     detector.detect(edgeOf(2n, 9n))
     expect(detector.edges).toEqual([edgeOf(2n, 9n)])
+  })
+})
+
+describe('deadlock detection stays on', () => {
+  function open() {
+    const deps = { clock: simulatedClock(), telemetry: noTelemetry() }
+    const ends: string[] = []
+    const waitOn = (detector: DeadlockDetector) => {
+      const waits = createWaiterManager({ ...deps, detector }, { waitTimeoutMs: 60_000 })
+      const rest = { deadline: Number.POSITIVE_INFINITY, isFirstLock: false, tag: text('') }
+      return (startTs: bigint, lockTs: bigint) =>
+        void waits.wait({ ...rest, startTs, lockTs, key: text(`${lockTs}`) }).then(({ type }) => ends.push(type))
+    }
+    const stores: DeadlockDetector[] = []
+    for (const _ of [1, 2]) stores.push(createDeadlockDetector({ ...deps, client: inProcessDeadlockClient(stores) }))
+    return { ...deps, deps, ends, waitOn, stores }
+  }
+
+  it.each([{}, { client: inProcessDeadlockClient([]) }])(
+    'in a long wait on a store without a leader',
+    async (client) => {
+      const { clock, deps, ends, waitOn } = open()
+      const wait = waitOn(createDeadlockDetector({ ...deps, ...client }))
+      wait(1n, 2n)
+      await clock.advance(30_250)
+      wait(2n, 1n)
+      await flushPromises()
+      expect(ends).toEqual(['deadlock'])
+    },
+  )
+
+  it('in a long wait across stores of which none reports leadership', async () => {
+    const { clock, ends, waitOn, stores } = open()
+    waitOn(stores[1]!)(1n, 2n)
+    await clock.advance(30_250)
+    waitOn(stores[0]!)(2n, 1n)
+    await flushPromises()
+    expect(ends).toEqual(['deadlock'])
+  })
+
+  it('when the leader changes between two waits', async () => {
+    const { clock, ends, waitOn, stores } = open()
+    stores[0]!.observer.onBecomeLeader!(wholeRegion, 6, true)
+    waitOn(stores[0]!)(1n, 2n)
+    stores[0]!.observer.onLoseLeadership!(wholeRegion)
+    stores[1]!.observer.onBecomeLeader!(wholeRegion, 7, false)
+    waitOn(stores[1]!)(2n, 1n)
+    await clock.advance(2000)
+    expect(ends).toEqual(['deadlock'])
+  })
+
+  it('because a detector refuses a second listener, and a deadlock without one', () => {
+    const { deps, waitOn } = open()
+    const detector = createDeadlockDetector(deps)
+    detector.detect(edgeOf(1n, 2n))
+    expect(() => detector.detect(edgeOf(2n, 1n))).toThrow('listen was not called')
+    waitOn(detector)
+    expect(() => waitOn(detector)).toThrow('already has a listener')
   })
 })

@@ -1,7 +1,7 @@
 import type { LockWait, LockWaitResult } from '@stratakv/core'
 import { createWaiterManager, type WaiterManagerOptions } from '@stratakv/pessimistic-lock'
 import { simulatedClock } from '@stratakv/testkit'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { openLeader } from './support/detectors.ts'
 import { text } from './support/locked-regions.ts'
 import { recordedTelemetry } from './support/recorded-telemetry.ts'
@@ -75,6 +75,43 @@ describe('lock waits', () => {
     wait(20n, 'b', 21n)
     await clock.advance(100)
     expect(ends).toEqual(['20 at 0: released by 10 at 15', '20 at 0: deadlock'])
+  })
+
+  it('cost the same timers and edges per handover, however many there are', () => {
+    const [few, many] = [100n, 1000n].map((count) => {
+      const { clock, detector, waits, wait, release } = open()
+      const handOver = (from: bigint) => {
+        release(from, 0n, 'a')
+        waits.onAcquired!({ startTs: from + 1n, keys: [text('a')] })
+      }
+      for (let startTs = 1n; startTs <= count; startTs++) wait(startTs, 'a', 0n)
+      // The first release removes the edge that each wait has added.
+      handOver(0n)
+      const spies = [vi.spyOn(clock, 'after'), vi.spyOn(detector, 'detect'), vi.spyOn(detector, 'cleanUpWaitFor')]
+      for (let from = 1n; from <= 20n; from++) handOver(from)
+      return spies.map(({ mock }) => mock.calls.length)
+    })
+    expect(many).toEqual(few)
+  })
+
+  it('at the end of a long queue deadlock with the new holder, and not with the previous one', async () => {
+    const { clock, waits, wait, release, ends } = open()
+    for (let startTs = 2n; startTs <= 500n; startTs++) wait(startTs, 'a', 1n)
+    release(1n, 0n, 'a')
+    waits.onAcquired!({ startTs: 2n, keys: [text('a')] })
+    wait(1n, 'b', 499n)
+    wait(2n, 'c', 500n)
+    await clock.advance(900)
+    expect(ends).toEqual(['2 at 0: released by 1 at 0', '500 at 20: deadlock'])
+    waits.close()
+    clock.assertIdle()
+  })
+
+  it('reject a key that is not bytes', async () => {
+    const { waits, wait } = open()
+    await expect(waits.wait({ key: 'a' } as never)).rejects.toMatchObject({ argument: 'wait.key' })
+    wait(2n, 'a', 1n)
+    expect(() => waits.release({ startTs: 1n, commitTs: 0n, keys: ['a' as never] })).toThrow('release.keys[0]')
   })
 
   it('never last longer because of a release', async () => {

@@ -61,15 +61,12 @@ export interface LockManager {
 export function openLockManager(deps: LockManagerDeps, options: LockManagerOptions): LockManager {
   const { clock, telemetry, placementDriver, rpc } = deps
   const recentDeadlocks: RecentDeadlock[] = []
-  const detector = createDeadlockDetector(
-    {
-      clock,
-      telemetry,
-      client: createDeadlockClient({ placementDriver, rpc }),
-      partitionOf: deps.hasKeyspaces ? partitionOf : undefined,
-    },
-    { edgeTtlMs: options.waitTimeoutMs },
-  )
+  const detector = createDeadlockDetector({
+    clock,
+    telemetry,
+    client: createDeadlockClient({ placementDriver, rpc }),
+    partitionOf: deps.hasKeyspaces ? partitionOf : undefined,
+  })
   const waiterManager = createWaiterManager(
     {
       clock,
@@ -92,10 +89,7 @@ export function openLockManager(deps: LockManagerDeps, options: LockManagerOptio
     recentDeadlocks,
     methods: deadlockService(clock, detector, waiterManager),
     observer: detector.observer,
-    update(changed) {
-      waiterManager.update(changed)
-      detector.update({ edgeTtlMs: changed.waitTimeoutMs })
-    },
+    update: (changed) => waiterManager.update(changed),
     close() {
       waiterManager.close()
       detector.close()
