@@ -1,4 +1,4 @@
-import { is } from './arguments.ts'
+import { type Check, is } from './arguments.ts'
 
 /**
  * The pending flush and compaction work of one LSM tree. A large backlog causes write stalls. Once the engine has
@@ -55,9 +55,13 @@ export interface FlowControlFactors {
   readonly rangeDeletionCount: number
 }
 
-const writeStallThresholdCheck = is.having<WriteStallThreshold>({ slow: is.anyNumber, stop: is.anyNumber })
+const hasBothLevels = is.object<WriteStallThreshold>({ slow: is.number(1), stop: is.number(1) })
+const writeStallThresholdCheck: Check = (value) => {
+  const threshold = value as WriteStallThreshold
+  return hasBothLevels(value) ?? is.having({ stop: is.number(threshold.slow) })(value)
+}
 /** Run-time check for arguments of type {@link WriteStallThresholds}. */
-export const writeStallThresholdsCheck = is.having<WriteStallThresholds>({
+export const writeStallThresholdsCheck = is.object<WriteStallThresholds>({
   immutableMemtables: is.optional(writeStallThresholdCheck),
   level0Files: is.optional(writeStallThresholdCheck),
   pendingCompactionBytes: is.optional(writeStallThresholdCheck),

@@ -10,6 +10,7 @@ import { checkArgument, is } from '@stratakv/core/internal'
 import { AdaptivePolicy } from './adaptive/adaptive-policy.ts'
 import { adaptiveThresholds } from './adaptive/adaptive-thresholds.ts'
 import { FlowController, type RecordedFlowAction } from './controller/flow-controller.ts'
+import { checkSignals, readBacklogs } from './signals/signals-check.ts'
 import { defaultFlowThresholds } from './thresholds.ts'
 
 /** The settings of a {@link WriteThrottle}. */
@@ -35,7 +36,6 @@ export class WriteThrottledError extends StrataError {
   }
 }
 
-const signalsCheck = is.implementing('FlowControlFactors, such as levelSignals(db) returns', 'backlogs')
 const writeBytesCheck = is.number(0, Number.MAX_SAFE_INTEGER)
 const optionsCheck = is.options<WriteThrottleOptions>({
   maxWaitMs: is.nonNegative,
@@ -47,21 +47,70 @@ const optionsCheck = is.options<WriteThrottleOptions>({
 /**
  * Flow control for an application's own database: a {@link FlowController} with the {@link AdaptivePolicy} and its default
  * thresholds. Call {@link WriteThrottle.wait} before each write.
+ *
+ * @example
+ * ```ts
+ * import { WriteThrottle } from '@stratakv/flow-control'
+ *
+ * const backlog = {
+ *   columnFamilies: ['default'],
+ *   immutableMemtables: 0,
+ *   level0Files: 0,
+ *   pendingCompactionBytes: 0,
+ * }
+ * const signals = {
+ *   stallThresholds: { pendingCompactionBytes: { slow: 1e9, stop: 2e9 } },
+ *   rangeDeletionCount: 0,
+ *   backlogs: () => [backlog],
+ * }
+ *
+ * const throttle = new WriteThrottle(signals)
+ * await throttle.wait(4096) // before each write
+ * throttle.close()
+ * ```
  */
 export class WriteThrottle implements Disposable {
   readonly #controller: FlowController
+  /** Set if the last reading of the signals failed. */
+  #failure: { readonly error: unknown } | undefined
 
-  /** @param signals from `levelSignals`, `rocksdbSignals`, or your own implementation */
+  /**
+   * @param signals from `levelSignals`, `rocksdbSignals`, or your own implementation
+   * @throws {@link InvalidArgumentError} when an option, a threshold or a metric is unknown or invalid
+   */
   constructor(signals: FlowControlFactors, options: WriteThrottleOptions = {}) {
-    checkArgument('signals', signals, signalsCheck)
+    checkSignals('signals', signals)
     checkArgument('options', options, optionsCheck)
     const { maxWaitMs = 60_000, clock = systemClock(), ...observers } = options
     const policy = new AdaptivePolicy(
       adaptiveThresholds(defaultFlowThresholds.l0FilesThreshold, signals.stallThresholds),
     )
-    this.#controller = new FlowController({ ...observers, signals, clock, random: systemRandom() }, policy, {
-      maxWaitMs,
-    })
+    this.#controller = new FlowController(
+      { ...observers, signals: this.#guard(signals), clock, random: systemRandom() },
+      policy,
+      {
+        maxWaitMs,
+      },
+    )
+  }
+
+  /** The signals are read by a timer, which has no caller to throw to. */
+  #guard(signals: FlowControlFactors): FlowControlFactors {
+    return {
+      stallThresholds: signals.stallThresholds,
+      get rangeDeletionCount() {
+        return signals.rangeDeletionCount
+      },
+      backlogs: () => {
+        this.#failure = undefined
+        try {
+          return readBacklogs('signals', signals)
+        } catch (error) {
+          this.#failure = { error }
+          return []
+        }
+      },
+    }
   }
 
   /** The current write rate limit; `Infinity` while compaction keeps up. */
@@ -73,10 +122,12 @@ export class WriteThrottle implements Disposable {
    * Resolves when a write may start: at once while compaction keeps up, and otherwise in arrival order.
    *
    * @param writeBytes the size of the write's keys and values. An estimate is enough if it is proportional to the size.
-   * @throws WriteThrottledError
+   * @throws {@link WriteThrottledError} when the write would wait for longer than `maxWaitMs`
+   * @throws {@link InvalidArgumentError} when the signals last reported an invalid backlog. Their own errors are rethrown.
    */
   async wait(writeBytes: number): Promise<void> {
     checkArgument('writeBytes', writeBytes, writeBytesCheck)
+    if (this.#failure !== undefined) throw this.#failure.error
     const result = await this.#controller.charge(writeBytes, Number.POSITIVE_INFINITY, 'normal')
     if (typeof result === 'object') throw new WriteThrottledError(result.retryAfterMs)
   }
@@ -84,6 +135,7 @@ export class WriteThrottle implements Disposable {
   /** Lets all waiting and later writes proceed, and stops the timer that keeps the process alive. Idempotent. */
   close(): void {
     this.#controller.close()
+    this.#failure = undefined
   }
 
   [Symbol.dispose](): void {

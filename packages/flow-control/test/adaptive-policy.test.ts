@@ -1,5 +1,5 @@
 // @module-tag slow
-import { columnFamilies, MiB } from '@stratakv/core'
+import { columnFamilies, GiB, MiB } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { SimulatedLsmTree } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
@@ -178,7 +178,12 @@ describe('adaptive policy on RocksDB', () => {
   })
 
   it('stays below the slowdown trigger', () => {
-    expect(adaptiveThresholds(20, stalls)).toEqual({ throttleStartFiles: 10, maxLevel0Files: 17, stallMemtables: 4 })
+    expect(adaptiveThresholds(20, stalls)).toEqual({
+      throttleStartFiles: 10,
+      maxLevel0Files: 17,
+      stallMemtables: 4,
+      stallPendingBytes: GiB(192),
+    })
   })
 
   // A model of RocksDB's flushes: each writes all memtables that wait when it starts. Three column families stay idle.

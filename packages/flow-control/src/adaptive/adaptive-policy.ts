@@ -1,9 +1,11 @@
 import type { CompactionBacklog, Instant } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import type { FlowAction, FlowDecision, FlowObservation, FlowPolicy } from '../flow-policy.ts'
+import { formatBytes } from '../format-bytes.ts'
 import { ClientDemand } from './client-demand.ts'
 import { CompactionEstimator } from './compaction-estimator.ts'
 import { FlushEstimator } from './flush-estimator.ts'
+import { PendingBytesLimit } from './pending-bytes-limit.ts'
 import { minSlowdownRatio, replicatedTuning, standaloneTuning, type Tuning, tricklingRatio } from './tuning.ts'
 
 // A feedback loop: `FlowController` samples the engine ten times per second, and enforces the rate that `observe`
@@ -15,7 +17,8 @@ import { minSlowdownRatio, replicatedTuning, standaloneTuning, type Tuning, tric
 //    between these conditions keeps it from flapping.
 // 3. Compute two limits for each tree: its compaction throughput, scaled by the room in L0, and its flush throughput,
 //    scaled by the room for memtables. Until compaction has been measured, the earlier write rate stands in for it.
-// 4. Return the lowest of these limits, which is at least `minBytesPerSecond`.
+// 4. Independently of steps 2 and 3, compute a limit from each tree's pending compaction bytes.
+// 5. Return the lowest of these limits, which is at least `minBytesPerSecond`.
 //
 // Compaction can process only what clients were allowed to write, so a limit that is too low would confirm itself. The
 // compaction limit therefore keeps growing while the backlog is small.
@@ -31,7 +34,10 @@ export interface AdaptiveThresholds {
    * engine does not report them.
    */
   readonly stallMemtables?: number
-  /** The pending compaction bytes at which the engine stalls, if it does. */
+  /**
+   * The pending compaction bytes to stay below: at most those at which the engine stalls. Throttling starts at half of
+   * them. Omit it if the engine does not report them.
+   */
   readonly stallPendingBytes?: number
 }
 
@@ -53,8 +59,6 @@ const minBytesPerSecond = 16 * 1024
  */
 const targetMemtableHeadroom = 1.5
 const minMemtableHeadroom = 0.5
-/** The limit starts to drop at this fraction of `stallPendingBytes`. */
-const pendingSlowdownRatio = 0.5
 /** Fraction of `throttleStartFiles` below which the backlog counts as small. */
 const smallBacklogRatio = 0.75
 /** Keeps the limit finite, and is enough to rise from `minBytesPerSecond` to the speed of any disk. */
@@ -66,13 +70,13 @@ interface LsmTree {
   readonly cf: string
   readonly estimator: CompactionEstimator
   readonly flushes: FlushEstimator
-  pendingBytes: number
+  readonly pending: PendingBytesLimit
 }
 
 const adaptiveThresholdsCheck = is.object<AdaptiveThresholds>({
   throttleStartFiles: is.nonNegative,
   maxLevel0Files: is.nonNegative,
-  stallMemtables: is.optional(is.number(1)),
+  stallMemtables: is.optional(is.number(2)),
   stallPendingBytes: is.optional(is.number(1)),
 })
 const optionsCheck = is.options<AdaptivePolicyOptions>({ isReplicated: is.boolean })
@@ -83,7 +87,26 @@ const optionsCheck = is.options<AdaptivePolicyOptions>({ isReplicated: is.boolea
  * policy needs no knowledge of the disk or the shape of the LSM tree.
  *
  * L0 is allowed to get fairly full, because LevelDB and RocksDB do less work per file when they compact many L0 files
- * together. If memtables queue up, writes are also limited to the measured flush throughput.
+ * together. If memtables queue up, writes are also limited to the measured flush throughput. Pending
+ * compaction bytes lower the limit as they approach `stallPendingBytes`. Each of the three signals is enough alone.
+ *
+ * @example
+ * ```ts
+ * import { AdaptivePolicy, adaptiveThresholds } from '@stratakv/flow-control'
+ *
+ * const stalls = { pendingCompactionBytes: { slow: 1e9, stop: 2e9 } }
+ * const policy = new AdaptivePolicy(adaptiveThresholds(20, stalls))
+ *
+ * const backlog = {
+ *   columnFamilies: ['default'],
+ *   immutableMemtables: 0,
+ *   level0Files: 0,
+ *   pendingCompactionBytes: 9e8,
+ * }
+ * const writes = { chargedBytes: 4096, wasLimitReached: false, isDeletingRange: false }
+ * const { actions } = policy.observe({ now: 0, backlogs: [backlog], ...writes })
+ * console.log(actions[0]?.action) // begin
+ * ```
  */
 export class AdaptivePolicy implements FlowPolicy {
   readonly name = 'adaptive'
@@ -92,6 +115,7 @@ export class AdaptivePolicy implements FlowPolicy {
   readonly #tuning: Tuning
   readonly #demand = new ClientDemand()
   readonly #trees: LsmTree[] = []
+  /** The limit for L0 files and memtables. */
   #limit = unlimited
   #lastObservedAt: Instant = 0
   /** The client write rate just before throttling began. */
@@ -116,8 +140,13 @@ export class AdaptivePolicy implements FlowPolicy {
       const tree = this.#treeFor(index, backlog)
       tree.estimator.observe(observation, backlog, this.#limit < unlimited)
       tree.flushes.observe(observation, backlog.immutableMemtables)
-      tree.pendingBytes = backlog.pendingCompactionBytes
+      tree.pending.observe(observation, {
+        pendingBytes: backlog.pendingCompactionBytes,
+        stallBytes: this.thresholds.stallPendingBytes ?? unlimited,
+        clientBytesPerSecond: this.#demand.bytesPerSecond,
+      })
     }
+
     const previousLimit = this.#limit
     if (this.#shouldUnthrottle) this.#limit = unlimited
     else {
@@ -129,7 +158,12 @@ export class AdaptivePolicy implements FlowPolicy {
         ...this.#trees.flatMap((tree) => [this.#compactionLimitFor(tree), this.#flushLimitFor(tree)]),
       )
     }
-    return { limits: { bytesPerSecond: this.#limit, discardRatio: 0 }, actions: this.#actions(previousLimit) }
+
+    const pendingLimit = this.#demand.isIdle
+      ? unlimited
+      : Math.min(...this.#trees.map(({ pending }) => pending.bytesPerSecond))
+    const bytesPerSecond = Math.min(this.#limit, Math.max(minBytesPerSecond, pendingLimit))
+    return { limits: { bytesPerSecond, discardRatio: 0 }, actions: this.#actions(bytesPerSecond) }
   }
 
   #treeFor(index: number, { columnFamilies }: CompactionBacklog): LsmTree {
@@ -137,7 +171,7 @@ export class AdaptivePolicy implements FlowPolicy {
       cf: columnFamilies[0]!,
       estimator: new CompactionEstimator(this.thresholds.throttleStartFiles * smallBacklogRatio, this.#tuning),
       flushes: new FlushEstimator(),
-      pendingBytes: 0,
+      pending: new PendingBytesLimit(),
     }
     return this.#trees[index]
   }
@@ -160,24 +194,32 @@ export class AdaptivePolicy implements FlowPolicy {
 
   /** One immutable memtable is normal. A second one means that a memtable has filled up faster than it is flushed. */
   #hasFlushBacklog({ flushes }: LsmTree): boolean {
-    return this.thresholds.stallMemtables !== undefined && flushes.count >= 2
+    const { stallMemtables } = this.thresholds
+    if (stallMemtables === undefined) return false
+    // If the second one is a stall already, and there has been one, writes are paced during every flush.
+    return flushes.count >= (stallMemtables < 3 && flushes.flushedBytesPerSecond !== undefined ? 1 : 2)
   }
 
   #flushLimitFor({ flushes }: LsmTree): number {
     const { stallMemtables } = this.thresholds
-    const { flushedBytesPerSecond, fractionalCount } = flushes
-    if (stallMemtables === undefined || flushedBytesPerSecond === undefined || flushes.count === 0) return unlimited
+    const rate = flushes.flushedBytesPerSecond ?? (flushes.count >= 2 ? this.#unthrottledBytesPerSecond : undefined)
+    if (stallMemtables === undefined || rate === undefined || flushes.count === 0) return unlimited
+
+    const headroom = stallMemtables - flushes.fractionalCount
+    // With only two memtables there is none to spare, so the target is that the active one is half full.
     const factor =
-      (stallMemtables - minMemtableHeadroom - fractionalCount) / (targetMemtableHeadroom - minMemtableHeadroom)
-    return Math.max(minBytesPerSecond, flushedBytesPerSecond * Math.max(minSlowdownRatio, factor))
+      stallMemtables < 3
+        ? 2 * headroom
+        : (headroom - minMemtableHeadroom) / (targetMemtableHeadroom - minMemtableHeadroom)
+    return Math.max(minBytesPerSecond, rate * Math.max(minSlowdownRatio, factor))
   }
 
   #compactionLimitFor(tree: LsmTree): number {
-    const { estimator, pendingBytes } = tree
+    const { estimator } = tree
     // A column family that is hardly written has no throughput to measure, and must not hold back the others.
     const isThrottledByOthers = this.#trees.length > 1 && this.#isTreeBelow(tree, smallBacklogRatio)
     if (isThrottledByOthers && estimator.compactedBytesPerSecond === undefined) return unlimited
-    const { throttleStartFiles, stallPendingBytes = unlimited } = this.thresholds
+    const { throttleStartFiles } = this.thresholds
     const { compactedBytesPerSecond, fractionalLevel0Files, lastPeakFiles } = estimator
     const targetFiles = this.thresholds.maxLevel0Files + this.#tuning.extraFiles
     const freeFiles = targetFiles + 1.5 - fractionalLevel0Files
@@ -187,22 +229,33 @@ export class AdaptivePolicy implements FlowPolicy {
       const headroom = Math.min(1, Math.max(0, freeFiles) / Math.max(1, targetFiles + 1.5 - throttleStartFiles))
       return Math.max(minBytesPerSecond, this.#unthrottledBytesPerSecond * Math.max(tricklingRatio, headroom ** 2))
     }
-    const pendingHeadroom = (1 - pendingBytes / stallPendingBytes) / (1 - pendingSlowdownRatio)
-    const factor = this.#tuning.rateFactor({ targetFiles, lastPeakFiles, freeFiles, pendingHeadroom })
+    const factor = this.#tuning.rateFactor({ targetFiles, lastPeakFiles, freeFiles })
     return Math.max(minBytesPerSecond, compactedBytesPerSecond * factor * this.#growthFactor)
   }
 
-  #actions(previousLimit: number): FlowAction[] {
-    const changeRatio = this.#limit === previousLimit ? 1 : this.#limit / this.#reportedLimit
+  #actions(limit: number): FlowAction[] {
+    const previousLimit = this.#reportedLimit
+    const changeRatio = limit === previousLimit ? 1 : limit / previousLimit
     if (changeRatio < minReportedChange && changeRatio > 1 / minReportedChange) return []
-    this.#reportedLimit = this.#limit
+    this.#reportedLimit = limit
+
+    const { cf, cause } = this.#describeBacklog(limit)
+    if (previousLimit === unlimited) return [{ action: 'begin', cause, cf }]
+    if (limit < unlimited) return [{ action: changeRatio > 1 ? 'faster' : 'slower', cause, cf }]
+    return [{ action: 'end', cause: `write demand is within compaction throughput: ${cause}`, cf }]
+  }
+
+  #describeBacklog(limit: number): Omit<FlowAction, 'action'> {
+    if (limit < this.#limit) {
+      const { cf, pending } = this.#trees.find(({ pending }) => pending.bytesPerSecond <= limit)!
+      return { cf, cause: `${formatBytes(pending.pendingBytes)} of pending compaction bytes` }
+    }
+
     const { cf, estimator, flushes } = this.#trees.reduce((worst, tree) =>
       tree.estimator.backlogFiles > worst.estimator.backlogFiles ? tree : worst,
     )
     const memtables = flushes.count > 1 ? `${flushes.count} memtables wait for a flush, ` : ''
-    const backlog = `${memtables}${estimator.level0Files} files at level 0, compaction backlog equivalent to ${Math.round(estimator.backlogFiles)} files`
-    if (previousLimit === unlimited) return [{ action: 'begin', cause: backlog, cf }]
-    if (this.#limit < unlimited) return [{ action: changeRatio > 1 ? 'faster' : 'slower', cause: backlog, cf }]
-    return [{ action: 'end', cause: `write demand is within compaction throughput: ${backlog}`, cf }]
+    const cause = `${memtables}${estimator.level0Files} files at level 0, compaction backlog equivalent to ${Math.round(estimator.backlogFiles)} files`
+    return { cf, cause }
   }
 }

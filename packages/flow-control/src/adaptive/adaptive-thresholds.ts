@@ -1,5 +1,6 @@
 import type { WriteStallThresholds } from '@stratakv/core'
 import { checkArgument, is, writeStallThresholdsCheck } from '@stratakv/core/internal'
+import { defaultFlowThresholds } from '../thresholds.ts'
 import type { AdaptiveThresholds } from './adaptive-policy.ts'
 
 /**
@@ -18,13 +19,16 @@ const minLevel0Files = 8
  *
  * @param maxMemtables the number of immutable memtables to stay below; values below 3 count as 3. Keep it at about half
  * of the engine's slowdown trigger: a follower needs the rest while it compacts and its leader does not.
+ * @param maxPendingBytes the pending compaction bytes to stay below, unless the engine stalls earlier. Default: 192 GiB.
  */
 export function adaptiveThresholds(
   maxLevel0Files: number,
   stallThresholds: WriteStallThresholds,
-  maxMemtables = 5,
+  maxMemtables = defaultFlowThresholds.memtablesThreshold,
+  maxPendingBytes = defaultFlowThresholds.softPendingCompactionBytesLimit,
 ): AdaptiveThresholds {
   checkArgument('maxMemtables', maxMemtables, is.number(1))
+  checkArgument('maxPendingBytes', maxPendingBytes, is.number(1))
   checkArgument('maxLevel0Files', maxLevel0Files, is.anyNumber)
   checkArgument('stallThresholds', stallThresholds, writeStallThresholdsCheck)
   const { level0Files, immutableMemtables, pendingCompactionBytes, isSlowdownSevere = false } = stallThresholds
@@ -39,9 +43,11 @@ export function adaptiveThresholds(
   return {
     throttleStartFiles: Math.max(1, Math.floor(limitFiles * throttleStartRatio)),
     maxLevel0Files: limitFiles,
-    // With fewer memtables than this, the engine stalls before a queue can be seen.
-    ...(immutableMemtables &&
-      immutableMemtables.slow >= 3 && { stallMemtables: Math.max(3, Math.min(maxMemtables, immutableMemtables.slow)) }),
-    ...(pendingCompactionBytes && { stallPendingBytes: pendingCompactionBytes.slow }),
+    // One immutable memtable is normal, and no rate limit avoids it.
+    stallMemtables: Math.max(
+      2,
+      Math.min(Math.max(3, maxMemtables), immutableMemtables?.slow ?? Number.POSITIVE_INFINITY),
+    ),
+    stallPendingBytes: Math.min(maxPendingBytes, pendingCompactionBytes?.slow ?? Number.POSITIVE_INFINITY),
   }
 }

@@ -6,8 +6,6 @@ export interface Level0State {
   readonly lastPeakFiles: number
   /** Files that still fit until L0 is one and a half files above its target, counting the memtable. May be negative. */
   readonly freeFiles: number
-  /** Falls from 1 to 0 as the pending compaction bytes approach a write stall. Above 1 while they are far from it. */
-  readonly pendingHeadroom: number
 }
 
 /** How quickly the adaptive policy adapts, and how much of L0 it keeps in reserve. */
@@ -51,12 +49,12 @@ export const standaloneTuning: Tuning = {
   minCompactedRatio: 1,
   growthPerSecond: 1,
   extraFiles: 1,
-  rateFactor({ targetFiles, lastPeakFiles, freeFiles, pendingHeadroom }) {
+  rateFactor({ targetFiles, lastPeakFiles, freeFiles }) {
     // A low peak means that the limit was not needed. With small writes, LevelDB's own slowdown keeps the peak low.
     const correction = Math.max(overcommitRatio, 1 + (peakGain * (targetFiles - lastPeakFiles)) / targetFiles)
     // If a compaction takes far longer than usual, even the end of the ramp would fill the last half of the memtable.
     const floor = Math.max(tricklingRatio, minSlowdownRatio * Math.min(1, 1.5 * (freeFiles + 0.5)))
-    const headroom = Math.min(freeFiles / slowdownFiles, pendingHeadroom)
+    const headroom = freeFiles / slowdownFiles
     return Math.min(correction, overcommitRatio * Math.max(floor, headroom))
   },
 }
@@ -71,8 +69,8 @@ export const replicatedTuning: Tuning = {
   minCompactedRatio: 0.7,
   growthPerSecond: 0.03,
   extraFiles: 0,
-  rateFactor({ targetFiles, lastPeakFiles, freeFiles, pendingHeadroom }) {
+  rateFactor({ targetFiles, lastPeakFiles, freeFiles }) {
     const correction = 1 + (targetFiles - lastPeakFiles) / targetFiles
-    return correction * Math.max(minSlowdownRatio, Math.min(1, freeFiles / slowdownFiles, pendingHeadroom))
+    return correction * Math.max(minSlowdownRatio, Math.min(1, freeFiles / slowdownFiles))
   },
 }

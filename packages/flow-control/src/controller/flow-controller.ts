@@ -23,6 +23,7 @@ import {
   noLimits,
   observationIntervalMs,
 } from '../flow-policy.ts'
+import { checkSignals } from '../signals/signals-check.ts'
 import { createFlowMetrics } from './flow-metrics.ts'
 import { rejectionFor, WriteRateLimiter } from './write-rate-limiter.ts'
 
@@ -73,6 +74,31 @@ const optionsCheck = is.options<FlowControllerOptions>({ maxWaitMs: is.nonNegati
  *
  * Writes wait in arrival order for up to a second by default. Commands that would wait longer are rejected before they acquire
  * latches. Rejecting sooner would only add latency, because TiKV's clients back off for one to two seconds.
+ *
+ * @example
+ * ```ts
+ * import { systemClock, systemRandom } from '@stratakv/core'
+ * import { FlowController, tikvPolicy } from '@stratakv/flow-control'
+ *
+ * const backlog = {
+ *   columnFamilies: ['default'],
+ *   immutableMemtables: 0,
+ *   level0Files: 0,
+ *   pendingCompactionBytes: 0,
+ * }
+ * const signals = {
+ *   stallThresholds: { pendingCompactionBytes: { slow: 1e9, stop: 2e9 } },
+ *   rangeDeletionCount: 0,
+ *   backlogs: () => [backlog],
+ * }
+ *
+ * const clock = systemClock()
+ * const policy = tikvPolicy({ softPendingCompactionBytesLimit: 5e8 })
+ * const flow = new FlowController({ signals, clock, random: systemRandom() }, policy)
+ * if (flow.admit({ isHighPriority: false }) === 'admitted')
+ *   console.log(await flow.charge(4096, clock.now() + 500, 'normal')) // charged
+ * flow.close()
+ * ```
  */
 export class FlowController implements WriteAdmission {
   readonly #deps: FlowControllerDeps
@@ -93,6 +119,7 @@ export class FlowController implements WriteAdmission {
   /** @param policy the initial policy; `undefined` disables flow control */
   constructor(deps: FlowControllerDeps, policy: FlowPolicy | undefined, options: FlowControllerOptions = {}) {
     checkArgument('deps', deps, flowControllerDepsCheck)
+    checkSignals('deps.signals', deps.signals)
     checkArgument('options', options, optionsCheck)
     if (policy !== undefined) checkArgument('policy', policy, flowPolicyCheck)
     this.#deps = deps
@@ -110,6 +137,7 @@ export class FlowController implements WriteAdmission {
   }
 
   set policy(policy: FlowPolicy | undefined) {
+    if (policy !== undefined) checkArgument('policy', policy, flowPolicyCheck)
     this.#policy = policy
     const wasThrottled = this.#limits !== noLimits
     this.#apply(noLimits)

@@ -15,8 +15,9 @@ export class ApplyRatePolicy {
   #limit = Number.POSITIVE_INFINITY
 
   constructor(stallThresholds: WriteStallThresholds) {
-    const maxMemtables = Math.max(1, (stallThresholds.immutableMemtables?.slow ?? 0) - 1)
-    this.#policy = new AdaptivePolicy(adaptiveThresholds(Number.MAX_SAFE_INTEGER, stallThresholds, maxMemtables))
+    const none = Number.MAX_SAFE_INTEGER
+    const maxMemtables = Math.max(1, (stallThresholds.immutableMemtables?.slow ?? none) - 1)
+    this.#policy = new AdaptivePolicy(adaptiveThresholds(none, stallThresholds, maxMemtables, none))
   }
 
   /**

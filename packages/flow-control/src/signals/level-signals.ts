@@ -30,6 +30,20 @@ const levelDatabaseCheck = is.having<LevelDatabase>({
  * the event loop for 100 ms. LevelDB does not report its immutable memtable, and has no range deletions.
  *
  * @throws if `db` is open and its MANIFEST cannot be read. After later read errors, the last known backlog is reported.
+ *
+ * @example
+ * ```ts
+ * import { WriteThrottle } from '@stratakv/flow-control'
+ * import { levelSignals } from '@stratakv/flow-control/level'
+ * import { ClassicLevel } from 'classic-level'
+ *
+ * const db = new ClassicLevel('./events')
+ * const throttle = new WriteThrottle(levelSignals(db))
+ * await throttle.wait(12)
+ * await db.put('event/1', 'login')
+ * throttle.close()
+ * await db.close()
+ * ```
  */
 export function levelSignals(db: LevelDatabase): FlowControlFactors {
   checkArgument('db', db, levelDatabaseCheck)

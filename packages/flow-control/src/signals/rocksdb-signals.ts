@@ -31,6 +31,20 @@ const notEmptyCheck = is.satisfying('at least one column family', (value) => (va
  *
  * The stall thresholds for L0 files and pending compaction bytes are RocksDB's defaults, which `@harperfast/rocksdb-js`
  * cannot change. For other values, replace `stallThresholds` in a copy of the result.
+ *
+ * @example
+ * ```ts
+ * import { RocksDatabase } from '@harperfast/rocksdb-js'
+ * import { WriteThrottle } from '@stratakv/flow-control'
+ * import { rocksdbSignals } from '@stratakv/flow-control/rocksdb'
+ *
+ * const db = RocksDatabase.open('./orders')
+ * const throttle = new WriteThrottle(rocksdbSignals(db))
+ * await throttle.wait(100)
+ * await db.put('order/1', { total: 42 })
+ * throttle.close()
+ * db.close()
+ * ```
  */
 export function rocksdbSignals(db: RocksdbColumnFamily | readonly RocksdbColumnFamily[]): FlowControlFactors {
   checkArgument('db', db, Array.isArray(db) ? familiesCheck : familyCheck)

@@ -12,7 +12,7 @@ import { WriteFlow } from './write-flow.ts'
 export interface TikvPolicy extends FlowPolicy {
   /**
    * May be replaced at any time. New thresholds take effect at the next flush or compaction.
-   * @throws FlowThresholdError
+   * @throws {@link FlowThresholdError} when a threshold is invalid
    */
   thresholds: FlowThresholds
 }
@@ -29,7 +29,23 @@ const optionsCheck = is.options<Partial<FlowThresholds>>({
  * many immutable memtables or L0 files activate a write rate limit, which is adjusted in steps. Too many pending
  * compaction bytes cause a fraction of commands to be rejected.
  *
- * @throws FlowThresholdError
+ * @throws {@link FlowThresholdError} when a threshold is invalid
+ *
+ * @example
+ * ```ts
+ * import { tikvPolicy } from '@stratakv/flow-control'
+ *
+ * const policy = tikvPolicy({ l0FilesThreshold: 6 })
+ *
+ * const backlog = {
+ *   columnFamilies: ['default'],
+ *   immutableMemtables: 0,
+ *   level0Files: 0,
+ *   pendingCompactionBytes: 0,
+ * }
+ * const writes = { chargedBytes: 4096, wasLimitReached: false, isDeletingRange: false }
+ * console.log(policy.observe({ now: 0, backlogs: [backlog], ...writes }).limits)
+ * ```
  */
 export function tikvPolicy(options: Partial<FlowThresholds> = {}): TikvPolicy {
   checkArgument('options', options, optionsCheck)

@@ -36,7 +36,7 @@ export const flowKeys = {
     size(
       '192GiB',
       { min: '1B' },
-      'Pending compaction bytes above which some write commands are rejected. Not used by the adaptive policy.',
+      'Pending compaction bytes above which some write commands are rejected. The adaptive policy instead throttles writes to stay below this size, and below the write stall threshold of the engine.',
     ),
   ),
   'storage.flow-control.hard-pending-compaction-bytes-limit': online(

@@ -72,6 +72,7 @@ function createPolicy(values: Config, stallThresholds: WriteStallThresholds, log
         values['storage.flow-control.l0-files-threshold'],
         stallThresholds,
         values['storage.flow-control.memtables-threshold'],
+        values['storage.flow-control.soft-pending-compaction-bytes-limit'],
       )
     const policy = new AdaptivePolicy(thresholdsFor(values), { isReplicated: true })
     logger.debug('flow control enabled', { policy: name, ...policy.thresholds })
