@@ -9,7 +9,7 @@ import { findBuiltInType, unsupportedSchedulerTypes } from './schedulers/schedul
 
 const defaultIntervalMs = 1000
 
-const isScheduler = is.having<Scheduler>({
+const isScheduler = is.object<Scheduler>({
   // The name appears unescaped in URL paths.
   name: is.satisfying(
     'a name of up to 128 letters, digits, "-", "_" and "."',
