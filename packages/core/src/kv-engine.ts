@@ -163,7 +163,8 @@ export interface EngineSnapshot extends EngineReader {
 }
 
 /**
- * An ordered key-value engine with column families. Keys are non-empty and ordered bytewise.
+ * An ordered key-value engine with column families. Keys are ordered bytewise, and have 1 to 73,746 bytes: the largest
+ * `storage.max-key-size` after encoding.
  *
  * Batches are applied in the order of the `write` calls, and each is atomic, even across a crash. A batch is visible to
  * reads no later than when its promise resolves, and is never partially visible. If a failed write may have left
