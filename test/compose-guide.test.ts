@@ -32,3 +32,11 @@ it('the guides list every part and interceptor', () => {
   expect(names).toEqual(expect.arrayContaining(['engine', 'command']))
   for (const name of names) expect(guide).toMatch(new RegExp(`^\\| [^|]*\`${name}\``, 'm'))
 })
+
+it.each(['compose', 'embed'])('the guide %s lists every module of the CLI', (page) => {
+  const names = [...read('packages/stratakv/src/node-modules.ts').matchAll(/^ {4}(\w+)\(\w*\),$/gm)].map(
+    ([, name]) => name,
+  )
+  expect(names).toContain('keyspaceControl')
+  for (const name of names) expect(read('docs/guides', `${page}.md`)).toContain(`| \`${name}()\``)
+})

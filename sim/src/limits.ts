@@ -98,7 +98,7 @@ const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly numbe
   'raftstore/src/worker/split-checker.ts': { entriesPerYield: [5, 50] },
   'raftstore/src/raft-kv.ts': { maxSiblingRegions: tinyCounts },
   'raftstore/src/replica/log-gc.ts': { maxCachedCount: tinyCounts },
-  'flow-control/src/replication/replication-policy.ts': { overloadDelayMs: [1, 20], saturatedDelayMs: [1, 20] },
+  'raftstore/src/replication-policy.ts': { overloadDelayMs: [1, 20], saturatedDelayMs: [1, 20] },
   'raftstore/src/store/replication-flow.ts': { minWindowBytes: tinyByteSizes },
   'raftstore/src/snapshot/apply-snapshot.ts': { maxBatchBytes: tinyByteSizes },
   'raftstore/src/store/consistency-checker.ts': { pairsPerYield: [5, 50] },

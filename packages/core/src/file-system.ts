@@ -247,3 +247,16 @@ export function parentDirectory(path: string): string {
 export function creationMask(parentMode: number): number {
   return (parentMode & 0o2020) === 0o2020 ? 0o770 : 0o700
 }
+
+/**
+ * A synced write did not complete within `raftstore.disk-hang-timeout`. The node cannot be closed gracefully, because
+ * closing would block on the same disk.
+ */
+export class DiskHangError extends StrataError {
+  readonly code = 'FS_DISK_HANG'
+  constructor(directory: string, timeoutMs: number) {
+    super(
+      `a write to ${directory} has not returned for ${timeoutMs} ms (raftstore.disk-hang-timeout); check the disk and restart the store`,
+    )
+  }
+}

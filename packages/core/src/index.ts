@@ -28,6 +28,7 @@ export { AssertionError, ClosedError, CodedError, StrataError } from './errors.t
 export { FieldBudget } from './field-budget.ts'
 export {
   type DirectoryEntry,
+  DiskHangError,
   type DiskSpace,
   type File,
   FileExistsError,

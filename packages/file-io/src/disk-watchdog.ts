@@ -1,26 +1,13 @@
 import {
   type Clock,
+  DiskHangError,
   FileIoError,
   FileNotFoundError,
   type FileSystem,
   NoSpaceError,
-  StrataError,
   type Timer,
 } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
-
-/**
- * A synced write did not complete within `raftstore.disk-hang-timeout`. The node cannot be closed gracefully, because
- * closing would block on the same disk.
- */
-export class DiskHangError extends StrataError {
-  readonly code = 'FS_DISK_HANG'
-  constructor(directory: string, timeoutMs: number) {
-    super(
-      `a write to ${directory} has not returned for ${timeoutMs} ms (raftstore.disk-hang-timeout); check the disk and restart the store`,
-    )
-  }
-}
 
 /** A running {@link watchDisks}. */
 export interface DiskWatchdog {

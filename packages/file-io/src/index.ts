@@ -5,5 +5,5 @@
  * @packageDocumentation
  */
 
-export { DiskHangError } from './disk-watchdog.ts'
+export { DiskHangError } from '@stratakv/core'
 export { createNodeFileSystem } from './node-file-system.ts'

@@ -7,12 +7,17 @@
  *
  * @packageDocumentation
  * @example
- * await using node = await StorageNode.open({ dataDir: './data' })
- * const { pd } = await node.serve() // give this address to any TiKV client
+ * ```ts
+ * import { StorageNode } from '@stratakv/server'
+ *
+ * const node = await StorageNode.open({ dataDir: './data' })
+ * await node.raw.put('city', 'Ulm')
+ * // `await node.serve()` would open the ports for TiKV's clients.
+ * await node.close()
+ * ```
  */
 
-export { InvalidArgumentError } from '@stratakv/core'
-export { DiskHangError } from '@stratakv/file-io'
+export { DiskHangError, InvalidArgumentError } from '@stratakv/core'
 export { GrpcSetupError, SecurityFilesError } from '@stratakv/grpc'
 export { MemberError } from '@stratakv/pd-server'
 export { RaftstoreError, StoreRemovedError } from '@stratakv/raftstore'

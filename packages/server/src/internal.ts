@@ -46,6 +46,7 @@ export {
   readMarker,
   writeMarker,
 } from './data-directory/marker.ts'
+export { lazyImports } from './node/lazy-imports.ts'
 export { redactKeys } from './node/log-redaction.ts'
 export { findRocksdbFailure, selectEngine } from './parts/default-engine.ts'
 export { openNodeFileSystem } from './parts/node-file-system.ts'

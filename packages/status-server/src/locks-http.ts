@@ -15,7 +15,7 @@ export function locksRoute(clock: Clock, store: InternalStore): HttpRoute {
 
 function toLocksReport(
   clock: Clock,
-  { lockTable, lockManager: { waiterManager, recentDeadlocks } }: InternalStore,
+  { lockTable, lockManager }: InternalStore,
   { locks: onDisk, foundCount, isComplete }: LockScanResult,
 ): LocksReport {
   const now = clock.unixMs()
@@ -26,11 +26,11 @@ function toLocksReport(
     locks: oldestLocks([...inMemory, ...onDisk]).map((lock) => lockReport(lock, now)),
     lock_count: inMemory.length + foundCount,
     is_complete: isComplete,
-    waits: waiterManager.activeWaits.map(({ edge, startedAt }) => ({
+    waits: (lockManager?.waiterManager.activeWaits ?? []).map(({ edge, startedAt }) => ({
       ...waitReport(edge),
       waited_ms: Math.round(clock.now() - startedAt),
     })),
-    deadlocks: recentDeadlocks.map(({ unixMs, deadlock }) => ({
+    deadlocks: (lockManager?.recentDeadlocks ?? []).map(({ unixMs, deadlock }) => ({
       time: new Date(unixMs).toISOString(),
       chain: deadlock.chain.map(waitReport),
     })),

@@ -1,6 +1,6 @@
 import { parseGrants } from '@stratakv/access-control/internal'
 import { deleteKeyspace } from '@stratakv/admin'
-import { fetchKeyspaceSize } from '@stratakv/client/internal/pd-http'
+import { fetchKeyspaceSize, type KeyspaceResponse, listKeyspaces } from '@stratakv/client/internal/pd-http'
 import { PdHttpClient, type PdStores } from '@stratakv/client/pd-http'
 import { KiB, keyspaceLimitKeys } from '@stratakv/core'
 import { Command } from 'commander'
@@ -20,22 +20,6 @@ interface KeyspaceFlags extends SecurityFlags {
   readonly json?: boolean
 }
 
-/** A keyspace as returned by PD's HTTP API. */
-export interface KeyspaceResponse {
-  readonly id: number
-  readonly name: string
-  /** `ENABLED`, `DISABLED`, `ARCHIVED` or `TOMBSTONE`. */
-  readonly state: string
-  /** Unix seconds. */
-  readonly created_at: number
-  readonly config?: Readonly<Record<string, string>>
-}
-
-interface KeyspacePage {
-  readonly keyspaces: readonly KeyspaceResponse[] | null
-  readonly next_page_token: string
-}
-
 const limitKeysByFlag = {
   size: keyspaceLimitKeys.sizeBytes,
   read: keyspaceLimitKeys.readBytesPerSecond,
@@ -43,9 +27,6 @@ const limitKeysByFlag = {
 }
 type LimitFlags = Partial<Record<keyof typeof limitKeysByFlag, string>>
 const limitRange = { min: KiB(1), max: 2 ** 52 }
-
-/** Keyspaces per request. */
-const pageSize = 1000
 
 const stateCommands = [
   ['enable', 'ENABLED', 'Enable a disabled keyspace.'],
@@ -245,16 +226,6 @@ async function runDelete(name: string, flags: KeyspaceFlags & ConfirmationFlags)
   await deleteKeyspace(cluster, name)
   const deleted = await pd.callV2<KeyspaceResponse>('GET', keyspacePath(name))
   process.stdout.write(flags.json ? `${JSON.stringify([deleted], undefined, 2)}\n` : `deleted keyspace ${name}\n`)
-}
-
-async function listKeyspaces(pd: PdHttpClient): Promise<readonly KeyspaceResponse[]> {
-  const all: KeyspaceResponse[] = []
-  for (let token = '0'; token !== ''; ) {
-    const page = await pd.callV2<KeyspacePage>('GET', `/keyspaces?limit=${pageSize}&page_token=${token}`)
-    all.push(...(page.keyspaces ?? []))
-    token = page.next_page_token
-  }
-  return all
 }
 
 export function formatKeyspaces(keyspaces: readonly KeyspaceResponse[]): string {

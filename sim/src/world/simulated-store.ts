@@ -11,6 +11,7 @@ import {
 import { PdUnavailableError } from '@stratakv/grpc/pd-client'
 import { openRaftEngine, type RaftEngineOptions } from '@stratakv/raft-engine'
 import { type ConfigInput, cdc, gc, type Module, type Parts, resolvedTs, StorageNode } from '@stratakv/server'
+import { lazyImports } from '@stratakv/server/internal'
 import { pick } from '../pick.ts'
 import { openLoggedEngine } from './logged-engine.ts'
 import { healthyDisk, MachineDisk } from './machine-disk.ts'
@@ -19,6 +20,9 @@ import { ProcessClock, type ProcessClockOptions } from './process-clock.ts'
 import { SimulatedCompaction } from './simulated-compaction.ts'
 import type { SimulatedServers } from './simulated-rpc.ts'
 import type { SimulatedTransports } from './simulated-transports.ts'
+
+// Loading code takes real time, and `setLimits` reaches only the files that are loaded.
+await Promise.all(Object.values(lazyImports).map((load) => load()))
 
 /** Possible delays between the failure of a store and the exit of its process. */
 const exitDelaysMs = [50, 3000]

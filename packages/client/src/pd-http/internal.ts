@@ -10,5 +10,6 @@ export type {
 } from './cluster-status-report.ts'
 export { DrainWatcher } from './drain-watcher.ts'
 export { sendHttpRequest } from './http-request.ts'
+export { type KeyspaceResponse, listKeyspaces } from './keyspace-list.ts'
 export { fetchKeyspaceSize, type KeyspaceOwner } from './keyspace-size.ts'
 export { getStoreDrain, type PdRequests, StoreDrainClient } from './store-drain-client.ts'

@@ -106,10 +106,15 @@ export class PdHttpClient {
    * lost.
    * @throws PdHttpUnreachableError, PdHttpStatusError
    */
-  async callV2<T>(method: 'GET' | 'POST' | 'PUT' | 'PATCH', path: string, body?: unknown): Promise<T> {
+  async callV2<T>(
+    method: 'GET' | 'POST' | 'PUT' | 'PATCH',
+    path: string,
+    body?: unknown,
+    signal?: AbortSignal,
+  ): Promise<T> {
     checkArgument('method', method, is.oneOf('GET', 'POST', 'PUT', 'PATCH'))
     checkArgument('path', path, is.string)
-    return JSON.parse(await this.#call({ method, path: `/pd/api/v2${path}`, body })) as T
+    return JSON.parse(await this.#call({ method, path: `/pd/api/v2${path}`, body, signal })) as T
   }
 
   /**

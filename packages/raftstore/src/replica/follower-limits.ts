@@ -1,8 +1,8 @@
 import type { DownPeer, LogIndex, Peer, PeerId, Region } from '@stratakv/core'
 import { formsQuorum } from '@stratakv/core/internal'
-import { acknowledgesInTime, isSnapshotUseful } from '@stratakv/flow-control/internal'
 import type { AsyncReadyNode, Progress } from '@stratakv/raft'
 import type { PeerStatus } from '../peer-message.ts'
+import { acknowledgesInTime, isSnapshotUseful } from './leader-decisions.ts'
 import type { PeerStorage } from './peer-storage.ts'
 import type { ReplicaOptions } from './replica-options.ts'
 

@@ -13,6 +13,7 @@ import {
   type StoreId,
   type Telemetry,
 } from '@stratakv/core'
+import type { ApplyRatePolicy, WriteRateLimiter } from '@stratakv/flow-control/internal'
 import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import type { PeerTransport } from '../peer-message.ts'
 import type { MergeLimits } from '../replica/merge-readiness.ts'
@@ -22,6 +23,8 @@ import type { CompactionOptions } from './space-reclaimer.ts'
 
 export interface RaftStoreDeps {
   readonly engine: KvEngine
+  /** Paces the writes to an engine that has `flowControlFactors`, so that it does not stall. Default: no limit. */
+  readonly applyRate?: { readonly policy: ApplyRatePolicy; readonly limiter: WriteRateLimiter } | undefined
   readonly logEngine: RaftLogEngine
   readonly transport: PeerTransport
   readonly clock: Clock

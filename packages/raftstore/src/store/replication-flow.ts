@@ -8,22 +8,18 @@ import {
   sleep,
   type Timer,
 } from '@stratakv/core'
-import {
-  ApplyRatePolicy,
-  type ReplicationBacklog,
-  type ReplicationLimits,
-  ReplicationPolicy,
-  WriteRateLimiter,
-} from '@stratakv/flow-control/internal'
+import type { ApplyRatePolicy, WriteRateLimiter } from '@stratakv/flow-control/internal'
 import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import { probeKey } from '../keys.ts'
 import type { StoreFlow } from '../replica/replica-options.ts'
+import { type ReplicationBacklog, type ReplicationLimits, ReplicationPolicy } from '../replication-policy.ts'
 import type { SnapshotWriter } from '../snapshot/apply-snapshot.ts'
 import { writeWaitPerTimerWait } from '../worker/store-health.ts'
 import type { ApplyLoop, ApplyPacer } from './apply-loop.ts'
+import type { RaftStoreDeps } from './raft-store-options.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
-export interface ReplicationFlowDeps {
+export interface ReplicationFlowDeps extends Pick<RaftStoreDeps, 'applyRate'> {
   readonly clock: Clock
   readonly random: Random
   readonly engine: KvEngine
@@ -47,7 +43,7 @@ const averagedObservations = 8
 const minWindowBytes = KiB(256)
 
 /**
- * Runs the flow control of replication for a store: it measures the store for the policies of `flow-control`, and holds
+ * Runs the flow control of replication for a store: it measures the store for the policies, and holds
  * their decisions. Replicas send `limits` to their leaders, and the apply loop and snapshots keep to `waitMs`.
  */
 export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
@@ -57,7 +53,7 @@ export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
   readonly #options: ReplicationFlowOptions
   readonly #policy: ReplicationPolicy
   readonly #ratePolicy: ApplyRatePolicy | undefined
-  readonly #limiter: WriteRateLimiter
+  readonly #limiter: Pick<WriteRateLimiter, 'bytesPerSecond' | 'waitMs' | 'consume'>
   #limits: ReplicationLimits | undefined
   #lagMs = 0
   /** These two cover the time since the last observation. */
@@ -71,12 +67,11 @@ export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
   #timer: Timer | undefined
 
   constructor(deps: ReplicationFlowDeps, options: ReplicationFlowOptions) {
-    const factors = deps.engine.flowControlFactors
     this.#deps = deps
     this.#options = options
     this.#policy = new ReplicationPolicy({ minWindowBytes: Math.min(minWindowBytes, options.maxLogBytes / 32) })
-    this.#ratePolicy = factors && new ApplyRatePolicy(factors.stallThresholds)
-    this.#limiter = new WriteRateLimiter(deps, { maxWaitMs: 0 })
+    this.#ratePolicy = deps.applyRate?.policy
+    this.#limiter = deps.applyRate?.limiter ?? { bytesPerSecond: Number.POSITIVE_INFINITY, waitMs: 0, consume() {} }
   }
 
   get limits(): ReplicationLimits | undefined {
@@ -193,7 +188,8 @@ export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
     if (backlogs.length === 0) return
 
     this.#isCompacting = backlogs.some((backlog) => backlog.immutableMemtables + backlog.pendingCompactionBytes > 0)
-    const bytesPerSecond = this.#ratePolicy!.observe({
+    if (this.#ratePolicy === undefined) return
+    const bytesPerSecond = this.#ratePolicy.observe({
       now,
       backlogs,
       isDeletingRange: factors.rangeDeletionCount > 0,

@@ -1,7 +1,8 @@
 import { firstKeyFrom } from '@stratakv/client/internal'
 import { destroyedRangeReader } from '@stratakv/storage'
-import { type CdcService, openCdcService } from '@stratakv/tikv-service'
+import type { CdcService } from '@stratakv/tikv-service/change-data'
 import { duration, integer, size } from '../config/key-types.ts'
+import { lazyImports } from '../node/lazy-imports.ts'
 import { internalsOf } from '../store/internal-store.ts'
 import { defineModule, type Module } from './module.ts'
 import type { ResolvedTs } from './resolved-ts.ts'
@@ -50,7 +51,8 @@ export function cdc(): Module<void> {
           if (cf === 'write') capture?.onRangeDestroyed({ start: firstKeyFrom(start), end: firstKeyFrom(end) })
         },
       })
-      node.beforeStart((opened) => {
+      node.beforeStart(async (opened) => {
+        const { openCdcService } = await lazyImports.changeData()
         const store = internalsOf(opened)
         const manager = node.module<ResolvedTs>('resolved-ts')!.manager!
         const { clusterId, placementDriver, pdLog } = store

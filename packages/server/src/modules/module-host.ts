@@ -150,7 +150,7 @@ export class ModuleHost {
     return this.#methods
   }
 
-  #has(name: string): boolean {
+  has(name: string): boolean {
     return this.#modules.some((module) => module.name === name)
   }
 
@@ -158,7 +158,7 @@ export class ModuleHost {
   api<Api>(module: Module<Api> | string): Api {
     checkArgument('module', module, is.anyOf(is.string, moduleCheck))
     const name = typeof module === 'string' ? module : module.name
-    if (!this.#has(name)) throw new CompositionError(`module ${name}`, 'the node was opened without it')
+    if (!this.has(name)) throw new CompositionError(`module ${name}`, 'the node was opened without it')
     return this.#apis.get(name) as Api
   }
 

@@ -49,7 +49,26 @@ export interface Module<Api = unknown, Keys extends ConfigKeys = ConfigKeys> {
   setup(context: ModuleContext<Keys>): MaybePromise<Api>
 }
 
-/** Defines a module, and infers the types of its config values and its API. It returns its argument. */
+/**
+ * Defines a module, and infers the types of its config values and its API. It returns its argument.
+ *
+ * @example
+ * ```ts
+ * import { defaultModules, defineModule, StorageNode } from '@stratakv/server'
+ *
+ * const uptime = defineModule({
+ *   name: 'uptime',
+ *   setup({ clock }) {
+ *     const startedAt = clock.now()
+ *     return { ms: () => clock.now() - startedAt }
+ *   },
+ * })
+ * const modules = [...defaultModules(), uptime]
+ * const node = await StorageNode.open({ dataDir: './data', modules })
+ * console.log(node.module(uptime).ms())
+ * await node.close()
+ * ```
+ */
 export function defineModule<Api, Keys extends ConfigKeys = Record<never, never>>(
   module: Module<Api, Keys>,
 ): Module<Api, Keys> {

@@ -1,7 +1,8 @@
 import type { TikvClient } from '@stratakv/client'
 import { firstKeyFrom } from '@stratakv/client/internal'
-import { ResolvedTsManager } from '@stratakv/tikv-service'
+import type { ResolvedTsManager } from '@stratakv/tikv-service/change-data'
 import { duration, flag } from '../config/key-types.ts'
+import { lazyImports } from '../node/lazy-imports.ts'
 import { internalsOf } from '../store/internal-store.ts'
 import { defineModule, type Module } from './module.ts'
 
@@ -53,7 +54,8 @@ export function resolvedTs(): Module {
           if (cf === 'lock') api.manager?.timestamps.onLocksDestroyed(start, end)
         },
       })
-      node.beforeStart((opened) => {
+      node.beforeStart(async (opened) => {
+        const { ResolvedTsManager } = await lazyImports.changeData()
         const store = internalsOf(opened)
         const { clock, storage, placementDriver, storeId, rpc } = store
         // The client is created on first use, because most nodes never have an abandoned lock.

@@ -1,5 +1,4 @@
 import { InvalidArgumentError } from '@stratakv/core'
-import { verifyFileSystem } from '@stratakv/file-io/internal'
 import type { RpcServer } from '@stratakv/grpc'
 import { MemberError } from '@stratakv/pd-server'
 import { configKeys } from '../config/keys.ts'
@@ -31,9 +30,11 @@ import { type DirectoryWatch, watchDirectory } from './directory-watch.ts'
 import { DisposalStack } from './disposal-stack.ts'
 import { CompositionError } from './errors.ts'
 import type { EngineImplementation } from './implementations.ts'
+import { lazyImports } from './lazy-imports.ts'
 import { Ports } from './ports.ts'
 import { RunCounter } from './run-counter.ts'
 import { type NodeRuntime, setUpModules } from './runtime.ts'
+import { watchUnenforcedLimits } from './unenforced-limits.ts'
 import { productVersion } from './version.ts'
 
 /** The node's listen addresses, each as `host:port` with the bound port. */
@@ -115,7 +116,8 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
   })
   if (directory && !embedding) saveSettingsOnChange(runtime, directory)
   checkStatusPort(runtime)
-  directoryWatch = directory && watchDirectory(runtime, directory, watchdogStack)
+  directoryWatch = directory && (await watchDirectory(runtime, directory, watchdogStack))
+  if (embedding === undefined) watchUnenforcedLimits(runtime, opened.store)
   let served: Promise<Endpoints> | undefined
   // Shutdown waits for a `serve` in progress before it stops the modules, because `serve` runs their `onServe` hooks.
   drainStack.defer(() => served?.catch(() => {}))
@@ -183,6 +185,7 @@ async function openDirectory({ parts, context, stack }: NodeRuntime): Promise<Da
   if (parts.fileSystem !== undefined) {
     const hasLog = directory.requiredDirectories.includes(raftEngineDirectory)
     const path = hasLog ? directory.raftEnginePath : directory.path
+    const { verifyFileSystem } = await lazyImports.fileIoInternal()
     await verifyFileSystem(context.fileSystem, path).catch((cause) => {
       if (!(cause instanceof InvalidArgumentError)) throw cause
       throw new CompositionError('part fileSystem', cause.message, { cause })

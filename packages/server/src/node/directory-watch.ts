@@ -1,5 +1,4 @@
 import type { FileSystem, StoreStats, Timer } from '@stratakv/core'
-import { watchDisks } from '@stratakv/file-io/internal'
 import {
   type DataDirectory,
   isEmptyOrMissing,
@@ -7,6 +6,7 @@ import {
   raftEngineDirectory,
 } from '../data-directory/data-directory.ts'
 import type { DisposalStack } from './disposal-stack.ts'
+import { lazyImports } from './lazy-imports.ts'
 import type { NodeRuntime } from './runtime.ts'
 
 const lockCheckIntervalMs = 1000
@@ -22,11 +22,12 @@ export interface DirectoryWatch {
 }
 
 /** Starts probing the disks of the data and the Raft log. */
-export function watchDirectory(
+export async function watchDirectory(
   { context }: NodeRuntime,
   directory: DataDirectory,
   stack: DisposalStack,
-): DirectoryWatch {
+): Promise<DirectoryWatch> {
+  const { watchDisks } = await lazyImports.fileIoInternal()
   const { fileSystem: fs, clock, logger } = context
   const config = context.config.current
   const timeoutMs = config['raftstore.disk-hang-timeout']

@@ -1,6 +1,8 @@
 import { loadTryLock } from '@stratakv/file-io/internal'
 import { findRocksdbFailure } from '../parts/default-engine.ts'
 import { preloadNativeBackend } from '../parts/node-file-system.ts'
+import type { Parts } from '../parts/parts.ts'
+import { lazyImports } from './lazy-imports.ts'
 
 /**
  * Loads the code that a node in `directory` would otherwise load when it restarts, or first serves a socket. Node remembers
@@ -9,9 +11,17 @@ import { preloadNativeBackend } from '../parts/node-file-system.ts'
  * It never rejects. A node that needs what cannot be loaded reports that.
  *
  * @param engine the value of `storage.engine`, or `undefined` if it is not known
+ * @param parts the replaced parts, whose defaults are left out
  */
-export async function preloadNode(directory: string, engine: unknown): Promise<void> {
+export async function preloadNode(directory: string, engine: unknown, parts: Parts): Promise<void> {
   await Promise.allSettled([
+    lazyImports.fileIo(),
+    lazyImports.changeData(),
+    engine !== 'sqlite' && lazyImports.applyRate(),
+    engine !== 'sqlite' && !parts.flowControl && lazyImports.flowControl(),
+    !parts.lockTable && lazyImports.lockTable(),
+    !parts.waiterManager && lazyImports.waiterManager(),
+    (parts.checksum ?? parts.compressor) && lazyImports.verifyCodecs(),
     import('../parts/open-raft-log.ts'),
     import('@stratakv/raft-engine/internal'),
     import('@stratakv/pd-server/service'),

@@ -40,7 +40,7 @@ import { samplingLogger } from './log-sampling.ts'
 export interface NodeOptions {
   /**
    * Values for the built-in config keys and those of `modules`. Omitted keys have their defaults. Sizes are in bytes,
-   * durations in milliseconds. Use `configSchema(modules).check` to parse the values of a config file.
+   * durations in milliseconds.
    */
   readonly config?: ConfigInput
   /** The node's optional features, in the order in which they start. Default: `defaultModules()`. */

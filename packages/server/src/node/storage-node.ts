@@ -16,7 +16,9 @@ import type { CustomCommand } from '@stratakv/core'
 import { ClosedError, InvalidArgumentError, type PlacementDriver } from '@stratakv/core'
 import { checkArgument, inBackground, is } from '@stratakv/core/internal'
 import { kernelVariant } from '@stratakv/wasm/internal'
+import { withConfigFile } from '../config/config-file.ts'
 import type { Config } from '../config/keys.ts'
+import { configSchema } from '../modules/default-modules.ts'
 import type { Module } from '../modules/module.ts'
 import { type Parts, partsCheck } from '../parts/parts.ts'
 import type { EmbeddedClientApi, Store } from '../store/store.ts'
@@ -29,8 +31,9 @@ export interface StorageNodeOptions extends NodeOptions {
   /** The data directory. Overrides `storage.data-dir`. Not allowed with `storage.engine = "memory"`. */
   readonly dataDir?: string
   /**
-   * The TOML file that `config` was read from. Changes made with `POST /config` are saved to it. If omitted, they are
-   * lost at restart.
+   * A TOML file to read the configuration from, and to save online changes to. It must exist and have no unknown keys.
+   * `config` and `dataDir` override its values, so it is not read at startup if `config` has every key. If omitted, online
+   * changes are lost at restart.
    */
   readonly configFile?: string
   /**
@@ -60,8 +63,14 @@ const optionsObjectCheck = is.satisfying(
  * `serve`, except with `embedded-pd.join`, where the PD members must find each other first.
  *
  * @example
- * await using node = await StorageNode.open({ dataDir: './data' })
- * const { pd } = await node.serve()
+ * ```ts
+ * import { StorageNode } from '@stratakv/server'
+ *
+ * const node = await StorageNode.open({ dataDir: './data' })
+ * await node.raw.put('city', 'Ulm')
+ * // `await node.serve()` would open the ports for TiKV's clients.
+ * await node.close()
+ * ```
  */
 export class StorageNode implements AsyncDisposable {
   readonly #runtime: NodeRuntime
@@ -87,21 +96,28 @@ export class StorageNode implements AsyncDisposable {
    * Opens the node, creating its data directory if necessary. With `embedded-pd.join`, it also opens the PD port and
    * waits for a PD leader.
    *
-   * @throws InvalidArgumentError, ConfigValueError, CompositionError, SERVER_JOIN_ADDRESS, SERVER_JOIN_MISSING,
-   * SERVER_IO_BACKEND_UNAVAILABLE, DataDirectoryInUseError, SERVER_DATA_DIRECTORY_TOO_NEW, SERVER_FOREIGN_DATA_DIRECTORY,
-   * SERVER_MARKER_CORRUPTION, SERVER_ENGINE_MISMATCH, SERVER_DATA_DIRECTORY_INCOMPLETE, SERVER_DATA_DIRECTORY_CLUSTER,
-   * SERVER_ENGINE_UNAVAILABLE, SERVER_CLUSTER_API_VERSION, RAFTSTORE_API_VERSION_SWITCH, a typed error of PD, a part or a module, or the reason of
-   * `options.signal`. On failure, everything is closed and the directory is unlocked.
+   * On failure, everything is closed and the directory is unlocked.
+   *
+   * @throws {@link InvalidArgumentError} when an option is unknown or invalid
+   * @throws {@link ConfigValueError} when a config key is unknown or its value is invalid
+   * @throws {@link ConfigError} when `configFile` cannot be read or parsed (SERVER_CONFIG_FILE)
+   * @throws {@link CompositionError} when a part, module or scheduler does not fit
+   * @throws {@link DataDirectoryInUseError} when another node has the directory open
+   * @throws SERVER_JOIN_ADDRESS, SERVER_JOIN_MISSING, SERVER_IO_BACKEND_UNAVAILABLE, SERVER_DATA_DIRECTORY_TOO_NEW,
+   * SERVER_FOREIGN_DATA_DIRECTORY, SERVER_MARKER_CORRUPTION, SERVER_ENGINE_MISMATCH, SERVER_DATA_DIRECTORY_INCOMPLETE,
+   * SERVER_DATA_DIRECTORY_CLUSTER, SERVER_ENGINE_UNAVAILABLE, SERVER_CLUSTER_API_VERSION, RAFTSTORE_API_VERSION_SWITCH, a
+   * typed error of PD, a part or a module, or the reason of `options.signal`
    */
   static async open(options: StorageNodeOptions = {}): Promise<StorageNode> {
     checkArgument('options', options, optionsObjectCheck)
     checkArgument('options', options, optionsCheck)
-    const { dataDir } = options
-    if (dataDir !== undefined && options.config?.['storage.engine'] === 'memory') {
+    const { dataDir, configFile, modules } = options
+    const given = { ...options.config, ...(dataDir !== undefined && { 'storage.data-dir': dataDir }) }
+    const config = configFile === undefined ? given : await withConfigFile(configFile, configSchema(modules), given)
+    if (dataDir !== undefined && config['storage.engine'] === 'memory') {
       const reason = 'cannot be used with the memory engine, which writes nothing to disk'
       throw new InvalidArgumentError('options.dataDir', reason)
     }
-    const config = { ...options.config, ...(dataDir !== undefined && { 'storage.data-dir': dataDir }) }
     return withRuntime({ ...options, config }, async (runtime) => new StorageNode(runtime, await assembleNode(runtime)))
   }
 

@@ -1,7 +1,7 @@
 import { type Checksum, EngineCorruptionError, type KvEngine, type RaftLogEngine } from '@stratakv/core'
 import { withComponent } from '@stratakv/core/internal'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
-import { type Codecs, verifyCodecs } from '@stratakv/raft-engine/internal/verify-codecs'
+import type { Codecs } from '@stratakv/raft-engine/internal/verify-codecs'
 import { storeIdentKey } from '@stratakv/raftstore'
 import { createChecksum, createCompressor } from '@stratakv/wasm'
 import {
@@ -17,6 +17,7 @@ import {
 } from '../data-directory/data-directory.ts'
 import { CompositionError } from '../node/errors.ts'
 import type { EngineImplementation } from '../node/implementations.ts'
+import { lazyImports } from '../node/lazy-imports.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
 import { openDefaultEngine, selectEngine } from './default-engine.ts'
 import { diskShare } from './disk-share.ts'
@@ -42,6 +43,7 @@ export async function openEngines(runtime: NodeRuntime, directory: DataDirectory
     ...(parts.compressor && { compressor: await createPart(parts, 'compressor', context, createCompressor) }),
   }
   for (const [name, codec] of Object.entries(codecs)) {
+    const { verifyCodecs } = await lazyImports.verifyCodecs()
     await blamePart(name, () => verifyCodecs({ [name]: codec }))
   }
   const { engine, implementation } = await openEngine(runtime, directory)

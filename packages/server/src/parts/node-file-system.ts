@@ -1,9 +1,9 @@
 import type { FileSystem, Logger } from '@stratakv/core'
 import { isError } from '@stratakv/core/internal'
-import { createNodeFileSystem } from '@stratakv/file-io'
 import { ConfigError } from '../config/config-error.ts'
 import type { IoBackend } from '../config/keys.ts'
 import type { Implementation } from '../node/implementations.ts'
+import { lazyImports } from '../node/lazy-imports.ts'
 
 /** The local file system, accessed through the backend that `storage.io-backend` selects. */
 export interface NodeFileSystem {
@@ -65,7 +65,8 @@ export async function openNodeFileSystem(
   return { fs, implementation: { name: loadResult.backend, fallbackReason }, logBackend, close: () => fs.close() }
 }
 
-function openDefaultBackend(logger: Logger, fallbackReason: string | undefined): NodeFileSystem {
+async function openDefaultBackend(logger: Logger, fallbackReason: string | undefined): Promise<NodeFileSystem> {
+  const { createNodeFileSystem } = await lazyImports.fileIo()
   return {
     fs: createNodeFileSystem(),
     logBackend: () =>

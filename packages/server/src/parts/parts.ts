@@ -7,6 +7,7 @@ import type {
   Compressor,
   DiskSpace,
   FileSystem,
+  FlowControlFactors,
   KvEngine,
   LoopDelayMonitor,
   MaybePromise,
@@ -79,8 +80,11 @@ export interface Parts {
   readonly checksum?: PartFactory<Checksum>
   /** LZ4 compression of the Raft log. Default: WebAssembly. */
   readonly compressor?: PartFactory<Compressor>
-  /** Admits or delays writes. Default: throttling on the engine's `flowControlFactors`, or no limit if it has none. */
-  readonly flowControl?: PartFactory<WriteAdmission>
+  /**
+   * Admits or delays writes. `signals` is the engine's `flowControlFactors`, which reports its backlog. Default: throttling
+   * on them, or no limit if the engine has none.
+   */
+  readonly flowControl?: PartFactory<WriteAdmission, NodeContext & { signals: FlowControlFactors | undefined }>
   /** Holds in-memory pessimistic locks. Default: the table of `@stratakv/pessimistic-lock`. */
   readonly lockTable?: PartFactory<MemoryLockTable>
   /** Default: transactions wait for each other's locks. With `noopWaiterManager()`, a request for a locked key fails. */

@@ -24,6 +24,16 @@ const optionsCheck = is.options<PlacementDriverNodeOptions>({ ...nodeOptionCheck
  * A standalone PD, without a store. Stores connect to it through `pd.endpoints`. With `embedded-pd.join`, it is one of
  * several members, and PD is available while a majority of them is up. Otherwise it is the only member, and
  * transactions wait while it is down.
+ *
+ * @example
+ * ```ts
+ * import { PlacementDriverNode } from '@stratakv/server'
+ *
+ * const config = { 'embedded-pd.addr': '127.0.0.1:0' }
+ * const pd = await PlacementDriverNode.open({ directory: './pd', config })
+ * console.log((await pd.serve()).address) // for the stores' `pd.endpoints`
+ * await pd.close()
+ * ```
  */
 export class PlacementDriverNode implements AsyncDisposable {
   /**

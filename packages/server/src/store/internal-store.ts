@@ -3,7 +3,8 @@ import type { KeyRange } from '@stratakv/core'
 import type { PdErrorLog } from '@stratakv/grpc'
 import type { DiskSpaceGuard, RaftKv, RaftStore } from '@stratakv/raftstore'
 import type { Storage, StoreGeneration } from '@stratakv/storage'
-import type { LockManager, SlowCommandLog } from '@stratakv/tikv-service'
+import type { SlowCommandLog } from '@stratakv/tikv-service'
+import type { LockManager } from '@stratakv/tikv-service/lock-manager'
 import type { EmbeddedClientApi, Store } from './store.ts'
 
 /** What the store of an embedded database knows about it. */
@@ -26,7 +27,8 @@ export interface InternalStore extends Store {
   readonly raftKv: RaftKv
   readonly raftStore: RaftStore
   readonly diskSpaceGuard: DiskSpaceGuard
-  readonly lockManager: LockManager
+  /** `undefined` if a part has replaced the waiter manager. */
+  readonly lockManager: LockManager | undefined
   readonly slowCommands: SlowCommandLog
   /** Shows backups that the data directory was replaced with an earlier copy. `undefined` if `records` is. */
   readonly generation: Pick<StoreGeneration, 'advance'> | undefined

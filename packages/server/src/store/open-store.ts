@@ -8,14 +8,12 @@ import {
   MiB,
   type PlacementDriver,
   sleep,
-  unlimitedAdmission,
 } from '@stratakv/core'
 import { checkArgument, is, setImmediate, withComponent } from '@stratakv/core/internal'
 import { healthService, PdErrorLog } from '@stratakv/grpc'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { checkStoreIsStopped, isStoreRunning } from '@stratakv/grpc/transport'
 import { openRecordCache } from '@stratakv/mvcc'
-import { createLockTable } from '@stratakv/pessimistic-lock'
 import {
   decodeStoreIdent,
   joinCluster,
@@ -42,7 +40,6 @@ import {
 } from '@stratakv/storage'
 import { createLoopDelayMonitor } from '@stratakv/telemetry'
 import {
-  openLockManager,
   RequestForwarder,
   readContext,
   SlowCommandLog,
@@ -58,11 +55,11 @@ import type { DataDirectory } from '../data-directory/data-directory.ts'
 import { StartCount } from '../data-directory/start-count.ts'
 import type { DestroyRange, NodeContext, SafeTsLookup, StoreStatsSource, WatchLookup } from '../modules/module.ts'
 import type { DiskFaults } from '../node/directory-watch.ts'
+import { lazyImports } from '../node/lazy-imports.ts'
 import { createUnexpectedErrorLogger } from '../node/ports.ts'
 import type { CountedDirectory } from '../node/run-counter.ts'
 import { createPdHttpClient, type NodeRuntime } from '../node/runtime.ts'
 import type { Engines } from '../parts/engines.ts'
-import { type FlowManager, openFlowControl } from '../parts/flow-manager.ts'
 import { createPart } from '../parts/parts.ts'
 import { createStoreTransport } from '../parts/store-transport.ts'
 import { apiVersionFromConfig, enableRawWriteCaching, rawVersionKeyRange, storageOptions } from './api-version.ts'
@@ -72,6 +69,7 @@ import {
   existingApiVersion,
   publishClusterApiVersion,
 } from './cluster-api-version.ts'
+import { createApplyRate, openAdmission, openLockWaits } from './contention-parts.ts'
 import { serveCustomCommands } from './custom-commands.ts'
 import { decodeDataChanges } from './data-changes.ts'
 import { openDisks } from './disks.ts'
@@ -405,6 +403,7 @@ async function openReplication(
   const recordCache =
     cacheOptions.maxBytes > 0 ? openRecordCache({ engine: buffered, telemetry }, cacheOptions) : undefined
   const engine = recordCache ?? buffered
+  const applyRate = await createApplyRate(clock, engine)
   const eventLoop = await createPart(parts, 'eventLoop', context, () => ({
     schedule: (poll: () => void) => void setImmediate(poll),
     monitorDelay: createLoopDelayMonitor,
@@ -429,6 +428,7 @@ async function openReplication(
     {
       ...context,
       engine,
+      applyRate,
       logEngine: deps.raftLog,
       checksum: deps.checksum,
       transport: storeTransport,
@@ -467,8 +467,8 @@ async function openReplication(
     return error
   })
   const maxWriteBytes = Math.min(maxHandoverWriteBytes, config['raftstore.raft-entry-max-size'] / 2)
-  const lockTable = await createPart(parts, 'lockTable', context, () =>
-    createLockTable({ telemetry }, { maxWriteBytes }),
+  const lockTable = await createPart(parts, 'lockTable', context, async () =>
+    (await lazyImports.lockTable()).createLockTable({ telemetry }, { maxWriteBytes }),
   )
   raftStore.observe(lockTable.observer)
   for (const part of [engine, deps.raftLog, raftStore, transport, lockTable])
@@ -540,26 +540,9 @@ async function openCommands(
   // the flow controller close first.
   let storage: Storage | undefined
   stack.defer(() => storage?.close())
-  let flow = undefined as FlowManager | undefined
-  const admission = await createPart(parts, 'flowControl', context, () => {
-    const signals = raft.engine.flowControlFactors
-    if (signals === undefined) return unlimitedAdmission()
-    flow = stack.use(openFlowControl({ ...context, signals, logger: withComponent(context.logger, 'flow-control') }))
-    return flow.controller
-  })
-  const lockOptions = (values: Config) => ({
-    waitTimeoutMs: values['pessimistic-txn.wait-for-lock-timeout'],
-    wakeUpDelayMs: values['pessimistic-txn.wake-up-delay-duration'],
-  })
-  const lockManager = stack.use(
-    openLockManager(
-      { clock, telemetry, placementDriver, rpc, hasKeyspaces: apiVersion.name === 'V2' },
-      lockOptions(config.current),
-    ),
-  )
-  config.onChange((values) => lockManager.update(lockOptions(values)))
-  raft.raftStore.observe(lockManager.observer)
-  const waiterManager = await createPart(parts, 'waiterManager', context, () => lockManager.waiterManager)
+  const { admission, flowController } = await openAdmission(runtime, raft.engine)
+  const lockDeps = { clock, telemetry, placementDriver, rpc, hasKeyspaces: apiVersion.name === 'V2' }
+  const { waiterManager, lockManager } = await openLockWaits(runtime, raft.raftStore, lockDeps)
   const safePointGuard = stack.use(new SafePointGuard({ clock, placementDriver }, () => config.current['gc.life-time']))
   const slowCommands = new SlowCommandLog(clock, () => config.current['dashboard.slow-command-threshold'])
   const kv = modules.intercept<'kv', Store['kv']>('kv', raft.raftKv, identity.storeId)
@@ -588,7 +571,7 @@ async function openCommands(
     storageOptions(config, runtime.budgets),
   )
   raft.raftStore.setReadGuard(storage.replicaReadGuard)
-  return { clock, storage, kv, lockManager, slowCommands, safePointGuard, isWatched, flowController: flow?.controller }
+  return { clock, storage, kv, lockManager, slowCommands, safePointGuard, isWatched, flowController }
 }
 
 function rangeDestroyer({ raftStore, lockTable }: { raftStore: RaftStore; lockTable: MemoryLockTable }): DestroyRange {
@@ -628,7 +611,7 @@ export function clientMethods(runtime: NodeRuntime, store: InternalStore, { isIn
   }
   const maxBatchInFlight = context.config.current['server.batch-in-flight-max']
   const commandMethods = tikvService(deps, { maxBatchInFlight, isInProcess })
-  const otherMethods = [...healthService(), ...store.lockManager.methods]
+  const otherMethods = [...healthService(), ...(store.lockManager?.methods ?? [])]
   if (!isInProcess) modules.claimMethods('the store', [...commandMethods, ...otherMethods])
   const forwarded = [...otherMethods, ...modules.methods].map((method) => forwarder?.wrap(method) ?? method)
   return [...commandMethods, ...forwarded].map((method) => modules.intercept('storeMethod', method))

@@ -152,5 +152,5 @@ function formatActivity({ regions, lockManager }: InternalStore, usages: readonl
   const owners = new Map<string, number>()
   for (const { owner, bytes } of usages) owners.set(owner, (owners.get(owner) ?? 0) + bytes)
   const memory = [...owners].map(([owner, bytes]) => `  ${owner} ${Math.round(bytes)}\n`).join('')
-  return `memory by owner, bytes\n${memory}\nstore\n  regions ${regions.length}\n  transactions waiting for a lock ${lockManager.waiterManager.activeWaits.length}\n`
+  return `memory by owner, bytes\n${memory}\nstore\n  regions ${regions.length}\n  transactions waiting for a lock ${lockManager?.waiterManager.activeWaits.length ?? 'unknown'}\n`
 }

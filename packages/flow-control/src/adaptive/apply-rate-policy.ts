@@ -1,7 +1,7 @@
 import type { CompactionBacklog, WriteStallThresholds } from '@stratakv/core'
-import { AdaptivePolicy } from '../adaptive/adaptive-policy.ts'
-import { adaptiveThresholds } from '../adaptive/adaptive-thresholds.ts'
 import type { FlowObservation } from '../flow-policy.ts'
+import { AdaptivePolicy } from './adaptive-policy.ts'
+import { adaptiveThresholds } from './adaptive-thresholds.ts'
 
 /** The limit starts at this many files below the most that L0 should have. */
 const reserveFiles = 2
