@@ -34,12 +34,22 @@ export interface SchemaKeyOptions<T> extends Pick<ConfigKey<T>, 'default' | 'doc
   readonly format?: (value: T) => unknown
 }
 
+const schemaOptionsCheck = is.object<SchemaKeyOptions<unknown>>({
+  default: () => undefined,
+  doc: is.string,
+  isSecret: is.optional(is.boolean),
+  expected: is.string,
+  format: is.optional(is.function),
+})
+const whenEmptyCheck = is.object<{ whenEmpty: string }>({ whenEmpty: is.string })
+const integerRangeCheck = is.object<{ min: number; max: number }>({ min: is.anyNumber, max: is.anyNumber })
+const sizeRangeCheck = is.object<{ min: string; max?: string }>({ min: is.string, max: is.optional(is.string) })
+
 /** A key whose values are validated and transformed by a Valibot schema. */
-export function schema<T>(
-  valueSchema: v.GenericSchema<unknown, T>,
-  { expected, format = (value) => value, ...properties }: SchemaKeyOptions<T>,
-): ConfigKey<T> {
+export function schema<T>(valueSchema: v.GenericSchema<unknown, T>, options: SchemaKeyOptions<T>): ConfigKey<T> {
+  const { expected, format = (value) => value, ...properties } = options
   checkArgument('doc', properties.doc, is.nonEmptyString)
+  checkArgument('options', options, schemaOptionsCheck)
   return {
     ...properties,
     format,
@@ -67,8 +77,10 @@ export function path(defaultValue: string, doc: string): ConfigKey<string> {
 export function optionalPath(
   defaultValue: string,
   doc: string,
-  { whenEmpty }: { readonly whenEmpty: string },
+  options: { readonly whenEmpty: string },
 ): ConfigKey<string> {
+  checkArgument('options', options, whenEmptyCheck)
+  const { whenEmpty } = options
   const expected = `a file path, or "" for ${whenEmpty}`
   return schema(v.string(), { default: defaultValue, doc: `${doc} "" = ${whenEmpty}.`, expected })
 }
@@ -88,6 +100,7 @@ export function address(
   doc: string,
   optional?: { readonly whenEmpty: string },
 ): ConfigKey<string> {
+  checkArgument('optional', optional, is.optional(whenEmptyCheck))
   const expected = `an address such as "127.0.0.1:20160"${optional ? `, or "" for ${optional.whenEmpty}` : ''}`
   const allowed = optional ? v.union([v.literal(''), addressSchema]) : addressSchema
   return schema<string>(allowed, { default: defaultValue, doc, expected })
@@ -111,9 +124,11 @@ function integerSchema(min: number, max: number) {
 /** An integer in an inclusive range. */
 export function integer(
   defaultValue: number,
-  { min, max }: { readonly min: number; readonly max: number },
+  range: { readonly min: number; readonly max: number },
   doc: string,
 ): ConfigKey<number> {
+  checkArgument('range', range, integerRangeCheck)
+  const { min, max } = range
   return schema(integerSchema(min, max), { default: defaultValue, doc, expected: `an integer from ${min} to ${max}` })
 }
 
@@ -124,9 +139,11 @@ function formatRange(min: string, max: string | undefined): string {
 /** A size: `"8MiB"` in the file, a number of bytes in `Config`. */
 export function size(
   defaultText: string,
-  { min, max }: { readonly min: string; readonly max?: string },
+  range: { readonly min: string; readonly max?: string },
   doc: string,
 ): ConfigKey<number> {
+  checkArgument('range', range, sizeRangeCheck)
+  const { min, max } = range
   const bytes = v.pipe(
     v.unknown(),
     v.transform((value) => (typeof value === 'string' ? parseSize(value) : value)),
