@@ -13,11 +13,14 @@ const mainEntryPoints = {
   client: 'connect createClient RawClient Transaction PessimisticTransaction Snapshot Changes PdHttpClient',
   core: 'systemClock seededRandom inProcessRpc',
   'file-io': 'createNodeFileSystem',
+  'flow-control': 'AdaptivePolicy FlowController levelSignals rocksdbSignals tikvPolicy WriteThrottle',
   kv: 'open Database Subspace Transaction Watch Queue KeyvStore KvLevel kvDriver structuredCodec',
   'pd-scheduler': 'createScheduler createClusterView checkRegion Scheduler',
+  'pessimistic-lock': 'createDeadlockDetector KeyLocks createLockTable WaitForGraph createWaiterManager',
   profiler: 'startProfiler profileThread decodeProfile memoryBreakdown',
   raft: 'startReplica SyncNode AsyncReadyNode MemoryRaftStorage DurableRaftStorage encodeMessage',
   'raft-engine': 'openRaftEngine openKvRaftLog checkLog planRepair',
+  server: 'defineModule StorageNode PlacementDriverNode',
   wasm: 'createChecksum createCompressor createKernels encodeBytes',
 }
 
