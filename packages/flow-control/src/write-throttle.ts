@@ -76,7 +76,7 @@ export class WriteThrottle implements Disposable {
 
   /**
    * @param signals from `levelSignals`, `rocksdbSignals`, or your own implementation
-   * @throws {@link InvalidArgumentError} when an option, a threshold or a metric is unknown or invalid
+   * @throws InvalidArgumentError when an option, a threshold or a metric is unknown or invalid
    */
   constructor(signals: FlowControlFactors, options: WriteThrottleOptions = {}) {
     checkSignals('signals', signals)
@@ -123,7 +123,7 @@ export class WriteThrottle implements Disposable {
    *
    * @param writeBytes the size of the write's keys and values. An estimate is enough if it is proportional to the size.
    * @throws {@link WriteThrottledError} when the write would wait for longer than `maxWaitMs`
-   * @throws {@link InvalidArgumentError} when the signals last reported an invalid backlog. Their own errors are rethrown.
+   * @throws InvalidArgumentError when the signals last reported an invalid backlog. Their own errors are rethrown.
    */
   async wait(writeBytes: number): Promise<void> {
     checkArgument('writeBytes', writeBytes, writeBytesCheck)

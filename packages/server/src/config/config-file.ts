@@ -1,7 +1,6 @@
 import { readFile, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { errorMessage } from '@stratakv/core/internal'
-import { lazyImports } from '../node/lazy-imports.ts'
 import { ConfigError } from './config-error.ts'
 import { type ConfigSchema, nestTables, readToml } from './config-schema.ts'
 import { configFileError } from './errors.ts'
@@ -59,8 +58,8 @@ export async function applyTomlChanges(path: string, source: string, changes: Co
 
 async function replaceFile(path: string, text: string): Promise<void> {
   const [{ createNodeFileSystem }, { openHandle }] = await Promise.all([
-    lazyImports.fileIo(),
-    lazyImports.fileIoInternal(),
+    import('@stratakv/file-io'),
+    import('@stratakv/file-io/internal'),
   ])
   const tempPath = `${path}.new`
   const { mode } = await stat(path)
