@@ -28,8 +28,8 @@ export interface LockTransaction {
    *
    * @throws {@link LockDeadlockError} when the transaction is the victim of a deadlock
    * @throws {@link LockWaitTimeoutError} when a key stays locked for `waitTimeoutMs`
-   * @throws {@link ClosedError} when the transaction has ended
-   * @throws {@link InvalidArgumentError} when there is no key, or one is not a string
+   * @throws ClosedError when the transaction has ended
+   * @throws InvalidArgumentError when there is no key, or one is not a string
    */
   lock(...keys: string[]): Promise<void>
 }
@@ -103,7 +103,7 @@ export class KeyLocks {
   readonly #locks = new Map<string, Lock>()
   #lastStartTs = 0n
 
-  /** @throws {@link InvalidArgumentError} when an option is unknown or invalid */
+  /** @throws InvalidArgumentError when an option is unknown or invalid */
   constructor(options: KeyLocksOptions = {}) {
     checkArgument('options', options, optionsCheck)
     this.#clock = options.clock ?? systemClock()

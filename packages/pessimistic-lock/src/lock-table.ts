@@ -91,7 +91,7 @@ const lockTableOptionsCheck = is.options<LockTableOptions>({
  * table.observer.onBecomeLeader?.(region, term, true)
  *
  * const key = new TextEncoder().encode('seat 12')
- * const lock = { primary: key, ttlMs: 3000, startTs: 1n, forUpdateTs: 1n, minCommitTs: 2n }
+ * const lock = { primary: key, ttlMs: 500, startTs: 1n, forUpdateTs: 1n, minCommitTs: 2n }
  * const locks = table.forRegion(region, term)
  * if (locks.get(key) === undefined) console.log(locks.acquire([{ key, lock }]))
  * ```

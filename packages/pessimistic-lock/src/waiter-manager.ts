@@ -78,7 +78,7 @@ const waiterManagerOptionsCheck = is.options<WaiterManagerOptions>({
  * by the store (fair locking) or by the client, and the first request to arrive acquires the lock. For locks that are
  * granted, use {@link KeyLocks}.
  *
- * @throws {@link InvalidArgumentError} when an option is invalid, or another waiter manager uses `detector`
+ * @throws InvalidArgumentError when an option is invalid, or another waiter manager uses `detector`
  * @example
  * ```ts
  * import { emptyBytes, noTelemetry, systemClock } from '@stratakv/core'
