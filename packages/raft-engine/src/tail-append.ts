@@ -45,5 +45,5 @@ export function storedNextIndex(regions: MemTables, regionId: RegionId): LogInde
       'RAFT_ENGINE_RESERVED_KEY',
       `the key raft-engine/next-index of region ${regionId} was overwritten`,
     )
-  return Number(new DataView(value.buffer, value.byteOffset).getBigUint64(0))
+  return Number(new DataView(value.buffer, value.byteOffset, 8).getBigUint64(0))
 }

@@ -1,7 +1,16 @@
-import { type Clock, GiB, MiB, NoSpaceError, type RaftLogChange, type RegionId } from '@stratakv/core'
+import {
+  type Clock,
+  GiB,
+  InvalidArgumentError,
+  MiB,
+  NoSpaceError,
+  type RaftLogChange,
+  type RegionId,
+} from '@stratakv/core'
 import { raftLogBatchTooLargeError } from '@stratakv/core/internal'
 import { checkNotReserved } from './atomic-group.ts'
 import type { LogBatchWriter } from './format/batch-writer.ts'
+import { syncMarkerRegionId } from './format/sync-marker.ts'
 import type { RaftEngineListener } from './listener.ts'
 import type { MemTables } from './memtables.ts'
 import type { RaftEngineMetrics } from './metrics.ts'
@@ -91,7 +100,11 @@ export class WriteQueue {
     return new Promise((resolve, reject) => {
       this.#deps.poison.check()
       if (payloadBytes > maxWriteBytes) throw raftLogBatchTooLargeError(payloadBytes, maxWriteBytes)
-      for (const change of changes) if (change.type === 'put') checkNotReserved(change.key)
+      for (const change of changes) {
+        if (change.type === 'put') checkNotReserved(change.key)
+        if (change.regionId === syncMarkerRegionId)
+          throw new InvalidArgumentError('regionId', `must not be ${syncMarkerRegionId}, which is reserved`)
+      }
       const calledAt = this.#deps.clock.now()
       const effectiveChanges = changes.some(hasEffect) ? changes : []
       this.#waiting.push({ changes: effectiveChanges, sync, tailAppend, payloadBytes, calledAt, resolve, reject })

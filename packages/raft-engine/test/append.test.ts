@@ -1,6 +1,7 @@
 import { type FileSystem, InvalidArgumentError, KiB, NoSpaceError } from '@stratakv/core'
 import { InterceptedFileSystem } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
+import { syncMarkerRegionId } from '../src/format/sync-marker.ts'
 import { openRaftEngine } from '../src/index.ts'
 import { clock, newDisk } from './crash/log-workload.ts'
 
@@ -54,6 +55,10 @@ describe('append', () => {
     const results = await Promise.allSettled([1, 2, 3].map((byte) => log.append(1, [Uint8Array.of(byte)])))
     expect(results).toMatchObject([{ status: 'rejected' }, { value: 1 }, { value: 2 }])
     expect((await log.entries(1, 1, 3)).map(([byte]) => byte)).toEqual([2, 3])
+  })
+
+  it('rejects the region that sync markers clean', async () => {
+    await expect((await open(newDisk(1))).append(syncMarkerRegionId, one)).rejects.toThrow(InvalidArgumentError)
   })
 
   it.each([[[]], [['text']], [Uint8Array.of(1)]])('rejects the entries %o', async (entries) => {

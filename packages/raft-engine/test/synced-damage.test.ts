@@ -97,7 +97,7 @@ describe.each([
 
 it('a closed log whose last file is missing does not open', async () => {
   const disk = await writeLog('close', 20, { targetFileSize: KiB(1) })
-  await disk.remove('/log/0000000000000002.raftlog')
+  await disk.remove('/log/0000000000000003.raftlog')
   await expect(open(disk)).rejects.toThrow(/the end of the log is missing/)
 })
 

@@ -1,20 +1,23 @@
 import { type Checksum, equalBytes } from '@stratakv/core'
+import { putVarint } from '@stratakv/core/internal'
+import { commandTypes, itemTypes } from './log-items.ts'
 
-// A sync marker is a batch without items, which other readers of the format skip. It states that all bytes before it
-// were durable when it was written. It contains its own offset, so that a copy inside an entry is not taken for one.
+// A sync marker is a batch that has no effect on other readers of the format. It states that all bytes before it were
+// durable when it was written. It contains its own offset, so that a copy inside an entry is not taken for one.
 
-export const syncMarkerBytes = 29
+/** A marker cleans this region, which never exists. Without an item, it would end the Rust engine's `dump`. */
+export const syncMarkerRegionId = 0x5359_4e43_4d4b
+export const syncMarkerBytes = 38
 /** Position of the low byte of the batch length, which is the first byte of a marker that is not zero. */
 export const syncMarkerLengthAt = 6
 const offsetAt = 16
 const offsetChecksumAt = 20
 const footerAt = 24
-const footerChecksumAt = 25
+const footerChecksumAt = 34
 
 /** Encodes and recognizes sync markers. */
 export class SyncMarkers {
   readonly #checksum: Checksum
-  /** The footer is one zero byte, the item count. */
   readonly #footerChecksum: number
   readonly #bytes = new Uint8Array(syncMarkerBytes)
   readonly #view = new DataView(this.#bytes.buffer)
@@ -22,9 +25,11 @@ export class SyncMarkers {
 
   constructor(checksum: Checksum) {
     this.#checksum = checksum
-    this.#footerChecksum = checksum.crc32(Uint8Array.of(0))
     this.#bytes[syncMarkerLengthAt] = syncMarkerBytes
     this.#bytes[offsetAt - 1] = footerAt
+    this.#bytes[footerAt] = 1
+    this.#bytes.set([itemTypes.command, commandTypes.clean], putVarint(this.#bytes, footerAt + 1, syncMarkerRegionId))
+    this.#footerChecksum = checksum.crc32(this.#bytes.subarray(footerAt, footerChecksumAt))
   }
 
   /** The marker for `offset` in the file with this signature. Valid until the next call of any method. */
