@@ -6,7 +6,6 @@ import http from 'node:http'
 import http2 from 'node:http2'
 import Module from 'node:module'
 import net from 'node:net'
-import { inspect } from 'node:util'
 
 const classes = { Object, Array, Error, Promise, Symbol, Date, Map, Uint8Array, Buffer, BigInt, EventEmitter, Module }
 const owners = { globalThis, console, process, env: process.env, Math, JSON, fs, http, http2, net, ...classes }
@@ -39,5 +38,7 @@ export function changesSince(before) {
   const after = globalState()
   return [...new Set([...before.keys(), ...after.keys()])]
     .filter((name) => !Object.is(before.get(name), after.get(name)))
-    .map((name) => `${name}: ${inspect(before.get(name))} to ${inspect(after.get(name))}`)
+    .map((name) =>
+      name.startsWith('listeners') ? `${name}: +${(after.get(name) ?? 0) - (before.get(name) ?? 0)}` : name,
+    )
 }

@@ -55,7 +55,7 @@ const withExitListener = ['admin', 'kv', 'profiler', 'rocksdb-engine'].map((name
 it.each(libraries)(
   '$name can be used twice, prints nothing, leaves no global state and lets the process exit',
   ({ name, entryPoints, code }) => {
-    const output = withExitListener.includes(name) ? 'changed: listeners of exit: undefined to 1\n' : ''
+    const output = withExitListener.includes(name) ? 'changed: listeners of exit: +1\n' : ''
     expect(useThreeTimes(entryPoints, code)).toEqual({ status: 0, output })
   },
 )

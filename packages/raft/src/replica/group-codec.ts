@@ -35,7 +35,7 @@ export class GroupCodec {
   /** @throws RAFT_INVALID_MESSAGE */
   decode(bytes: Uint8Array): Message {
     const hasPrefix = bytes.length > prefixBytes && bytes[0] === magic
-    if (!hasPrefix || new DataView(bytes.buffer, bytes.byteOffset).getUint32(1) !== bytes.length)
+    if (!hasPrefix || new DataView(bytes.buffer, bytes.byteOffset, prefixBytes).getUint32(1) !== bytes.length)
       throw invalidMessageError('the transport must deliver each message whole, alone and as binary data')
     const bodyStart = prefixBytes + this.#nameBytes.length
     if (!equalBytes(bytes.subarray(prefixBytes, bodyStart), this.#nameBytes))

@@ -44,6 +44,7 @@ export function createPlatform(deps: PlatformDeps, process: SimulatedProcess): P
       platform: 'linux',
       env: {},
       on() {},
+      off() {},
       emitWarning: (warning: unknown) => logger.warn(`process ${pid}: ${errorMessage(warning)}`),
     },
     overrides: {
