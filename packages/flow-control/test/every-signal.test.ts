@@ -55,6 +55,13 @@ describe('pending compaction bytes alone', () => {
     expect(causes[0]).toMatch(/pending compaction bytes$/)
   })
 
+  it('leave clients a useful rate after a start with a backlog that does not shrink', () => {
+    const { written } = run({ pendingCompactionBytes: { slow: GiB(64), stop: GiB(256) } }, MiB(5), () => ({
+      pendingCompactionBytes: GiB(33),
+    }))
+    expect(Math.min(...written)).toBeGreaterThan(MiB(1))
+  })
+
   it('leave clients a useful rate after a start with a backlog, and no limit once it is gone', () => {
     const { written, causes } = run(stalls, MiB(5), (_, step) => ({
       pendingCompactionBytes: MiB(Math.max(0, 700 - step)),

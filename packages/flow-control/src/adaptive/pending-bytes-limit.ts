@@ -7,6 +7,8 @@ const startRatio = 0.5
 const endRatio = 0.375
 /** A compaction reduces the pending bytes all at once, so a shorter measurement would overstate its rate. */
 const minMeasuredMs = 5_000
+/** The lowest base rate writes as many bytes as the stall threshold in this time. */
+const maxFillSeconds = 1800
 
 /**
  * Limits writes by one LSM tree's pending compaction bytes, whatever its L0 files and memtables are.
@@ -41,12 +43,16 @@ export class PendingBytesLimit {
       return
     }
 
-    // After a start with a backlog, clients have no rate yet. That at which the backlog shrinks stands in for it.
+    // After a start with a backlog, clients have no rate yet. The lowest one applies until the backlog shrinks faster.
     this.#episode ??= { startedAt: now, baseBytesPerSecond: state.clientBytesPerSecond, drainedBytes: 0 }
     const episode = this.#episode
     episode.drainedBytes += Math.max(0, -addedBytes)
     const drainedPerSecond = (1000 * episode.drainedBytes) / Math.max(minMeasuredMs, now - episode.startedAt)
-    episode.baseBytesPerSecond = Math.max(episode.baseBytesPerSecond, drainedPerSecond)
+    episode.baseBytesPerSecond = Math.max(
+      episode.baseBytesPerSecond,
+      drainedPerSecond,
+      state.stallBytes / maxFillSeconds,
+    )
 
     const headroom = Math.max(0, (1 - ratio) / (1 - startRatio))
     this.bytesPerSecond = Math.max(episode.baseBytesPerSecond * headroom ** 2, drainedPerSecond * tricklingRatio)
