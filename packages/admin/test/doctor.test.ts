@@ -3,8 +3,10 @@
 import { chmod, cp, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { createNodeFileSystem } from '@stratakv/file-io'
 import { appendTs, createLock, createWrite, encodeKey, encodeLock, encodeWrite } from '@stratakv/mvcc'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
+import { applyRepair, planRepair } from '@stratakv/raft-engine/tools'
 import { dataKey, regionStateKey } from '@stratakv/raftstore'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
@@ -212,7 +214,7 @@ describe('a Raft log that ends before the data', () => {
   const regionId = 2
   const openNode = () => StorageNode.open({ dataDir })
 
-  /** Simulates a last page that never reached the disk. The remaining log is valid by itself. */
+  /** Simulates a last page that never reached the disk. After a repair, the remaining log is valid by itself. */
   async function cutLog(): Promise<void> {
     const directory = join(dataDir, 'raft-engine')
     const name = (await readdir(directory))
@@ -223,6 +225,9 @@ describe('a Raft log that ends before the data', () => {
     let end = file.length
     while (file[end - 1] === 0) end--
     await writeFile(join(directory, name), file.subarray(0, end - 500))
+    await expect(openNode()).rejects.toThrow('the end of the log is missing')
+    const deps = { fileSystem: createNodeFileSystem() }
+    await applyRepair(deps, await planRepair(deps, { paths: [directory] }))
   }
 
   beforeEach(async () => {

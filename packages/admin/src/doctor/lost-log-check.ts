@@ -8,6 +8,7 @@ import {
   type RaftLogEngine,
   StrataError,
 } from '@stratakv/core'
+import type { RecoveryMode } from '@stratakv/raft-engine'
 import { findLostLogs, resetLostLog } from '@stratakv/raftstore'
 import { configSchema } from '@stratakv/server'
 import {
@@ -123,8 +124,14 @@ async function findLogDirectory(fs: FileSystem, directory: string): Promise<Raft
   return undefined
 }
 
-export function openLog({ fs, clock }: LostLogDeps, path: string, directory: RaftLogDirectory): Promise<RaftLogEngine> {
-  return openRaftLogAt({ fs, clock, telemetry: noTelemetry() }, path, configSchema().complete(), directory)
+export function openLog(
+  { fs, clock }: LostLogDeps,
+  path: string,
+  directory: RaftLogDirectory,
+  recoveryMode: RecoveryMode = 'tolerate-tail-corruption',
+): Promise<RaftLogEngine> {
+  const config = { ...configSchema().complete(), 'raft-engine.recovery-mode': recoveryMode }
+  return openRaftLogAt({ fs, clock, telemetry: noTelemetry() }, path, config, directory)
 }
 
 /** Copies a directory, using reflinks where the file system supports them. */

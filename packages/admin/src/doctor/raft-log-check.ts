@@ -66,7 +66,7 @@ async function checkRaftEngine(fileSystem: FileSystem, location: string, finding
         : severity === 'warning'
           ? 'no action needed after a crash or power failure: the truncated record was never acknowledged. ' +
             'Otherwise the disk has lost data: restore a backup'
-          : `${restoreLogAdvice}; \`stratakv raft-engine repair\` makes the log readable by dropping the corrupted data`
+          : `${restoreLogAdvice}. If this is the only replica, \`stratakv raft-engine repair\` drops the corrupted data, and \`stratakv doctor --repair\` then continues from the data in kv/`
     findings.add({ severity, code: 'RAFT_LOG', location: path, detail: `at byte ${offset}: ${detail}`, advice })
   }
 }

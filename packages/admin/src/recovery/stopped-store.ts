@@ -5,6 +5,7 @@ import {
   type ApiVersionName,
   EngineCorruptionError,
   type KvEngine,
+  RaftLogCorruptionError,
   type Region,
   StrataError,
   SyncedWritesLostError,
@@ -113,7 +114,11 @@ export async function withStoppedStore<T>(
       } else {
         await copyDirectory(logPath, `${tempPath}/log`)
         try {
-          const logEngine = await openLog(deps, `${tempPath}/log`, kind)
+          const logEngine = await openLog(deps, `${tempPath}/log`, kind).catch((error) => {
+            if (!(error instanceof RaftLogCorruptionError)) throw error
+            warnings.push(`The Raft log ${logPath} is damaged, so some of the last writes may not have been seen.`)
+            return openLog(deps, `${tempPath}/log`, kind, 'tolerate-any-corruption')
+          })
           replay = await replayLogs({ engine, logEngine }).finally(() => logEngine.close())
         } catch (error) {
           warnings.push(`The last writes in ${logPath} were not seen: ${describeDamage(error)}`)

@@ -1,6 +1,6 @@
 // @module-tag slow
 import { randomBytes } from 'node:crypto'
-import { readdir, rm } from 'node:fs/promises'
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { type KeyChange, MiB } from '@stratakv/core'
 import { appendTs, createLock, createWrite, encodeKey, encodeLock, encodeWrite, type Lock } from '@stratakv/mvcc'
 import { dataKey, regionStateKey } from '@stratakv/raftstore'
@@ -103,6 +103,22 @@ describe('an export of a stopped store', () => {
       missingRanges: [{ start: encodeKey(bytes('y')), end: new Uint8Array() }],
       warnings: [expect.stringContaining('Raft log')],
     })
+  })
+
+  it('holds the writes before the damaged part of the Raft log', async () => {
+    const stopped = await StoppedNode.create()
+    await stopped.runUnapplied(async (node) => {
+      await node.raw.put('first', 'intact')
+      await node.raw.put('second', 'damaged')
+    })
+    const path = `${stopped.dataDir}/raft-engine/0000000000000001.raftlog`
+    const log = await readFile(path)
+    log[log.indexOf('damaged')]! ^= 1
+    await writeFile(path, log)
+
+    const { plan, pairs } = await exportAndRestore(stopped)
+    expect(pairs).toEqual({ first: 'intact' })
+    expect(plan.warnings).toContainEqual(expect.stringContaining('is damaged'))
   })
 
   it('keeps the expiry times of API V1TTL, with the Raft log in RocksDB too', async () => {
