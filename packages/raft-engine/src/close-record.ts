@@ -86,5 +86,5 @@ export function wasClosedAfter(
 
 export function describeMissingEnd(record: CloseRecord, queue: LogQueue): string {
   const { seq, endOffset } = record[queue]
-  return `the end of the log is missing: it was closed at byte ${endOffset} of ${logFileName(queue, seq)}`
+  return `the end of the log is missing: the file CLOSED records it at byte ${endOffset} of ${logFileName(queue, seq)}`
 }

@@ -13,7 +13,7 @@ export class RaftError extends CodedError<
   | 'RAFT_INVALID_MESSAGE'
   /** The application has reported a Ready as done, but has skipped a part of it. The node must stop. */
   | 'RAFT_READY_IGNORED'
-  /** The stored state belongs to another node or group, or its snapshot does not cover the compacted entries. */
+  /** The stored state belongs to another node or group, or its snapshot is too old for a follower. */
   | 'RAFT_STORAGE_MISMATCH'
   /** The command was not applied and never will be, because this replica is not the leader. Send it to the leader. */
   | 'RAFT_NOT_LEADER'

@@ -1,4 +1,4 @@
-import { type FileLock, FileLockedError, type FileSystem, type Instant } from '@stratakv/core'
+import { type FileLock, FileLockedError, type FileSystem, type Instant, StrataError } from '@stratakv/core'
 import type { MergeQuery, ProfileEntry, ProfileQuery, Profiles } from '../profile.ts'
 import { hourMs } from './hourly-merge.ts'
 import { ProfileStore, type ProfileStoreDeps, type ProfileStoreOptions } from './profile-store.ts'
@@ -69,7 +69,10 @@ export class ProfileDirectory implements Profiles {
     const beforeReclaim = async (limits: ProfileStoreOptions) => {
       if (deps.clock.now() < nextReclaim) return
       nextReclaim = deps.clock.now() + hourMs
-      await reclaimUnusedStores(deps, options.directory, limits)
+      // A fault in another store must not suspend this one. Queries of that store report it.
+      await reclaimUnusedStores(deps, options.directory, limits).catch((error) => {
+        if (!(error instanceof StrataError)) throw error
+      })
     }
 
     for (let process = 0; ; process++) {

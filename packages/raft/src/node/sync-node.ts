@@ -5,6 +5,7 @@ import { entriesBytes } from '../entry-bytes.ts'
 import { readyIgnoredError } from '../errors.ts'
 import type { HardState, Message } from '../message.ts'
 import { newLocalMessage } from '../message.ts'
+import { RaftError } from '../raft-error.ts'
 import type { RaftDeps, RaftOptions } from '../raft-options.ts'
 import type { RaftStorage } from '../storage.ts'
 import { RawNode } from './raw-node.ts'
@@ -60,13 +61,14 @@ export class SyncNode extends RawNode {
     return this.#tracker.hasReady
   }
 
-  /** Call `advance` before the next `ready`. */
+  /** Call `advance` before the next `ready`. @throws RAFT_STORAGE_MISMATCH if a new member needs a newer snapshot */
   ready(): Ready {
     assert(this.#stepsOnAdvance === undefined, 'advance() must be called before the next ready()')
     const { core } = this.raft
     const changes = this.#tracker.take()
     const messagesAfterAppend = takeMessagesAfterAppend(core)
     const messages = [...takeMessages(core), ...messagesAfterAppend.filter(({ to }) => to !== core.id)]
+    for (const message of messages) checkSnapshotReceiver(message)
     this.#stepsOnAdvance = messagesAfterAppend.filter(({ to }) => to === core.id)
     const { unstable } = core.log
     if (unstable.hasEntries || changes.snapshot !== undefined) {
@@ -112,4 +114,15 @@ export class SyncNode extends RawNode {
     this.#stepsOnAdvance = undefined
     for (const message of messages) this.raft.step(message)
   }
+}
+
+/** The receiver would ignore such a snapshot, and never catch up. */
+function checkSnapshotReceiver({ to, snapshot }: Message): void {
+  if (snapshot === undefined) return
+  const { voters, learners, votersOutgoing } = snapshot.confState
+  if (![...voters, ...learners, ...votersOutgoing].includes(to))
+    throw new RaftError(
+      'RAFT_STORAGE_MISMATCH',
+      `the stored snapshot is from before node ${to} was added: take a snapshot after each membership change`,
+    )
 }

@@ -324,6 +324,8 @@ export class Replica {
     } catch (error) {
       // Ignore a response from an unknown peer. The sender and this replica have applied different conf changes.
       if (error instanceof RaftError && error.code === 'RAFT_PEER_NOT_FOUND') return
+      // A faulty sender must not stop this store, and Raft messages have no response that could carry the error.
+      if (error instanceof RaftError && error.code === 'RAFT_INVALID_MESSAGE') return
       if (error instanceof RaftError && error.code === 'RAFT_LOG_REGRESSED')
         throw outdatedDirectoryError('this store', `region ${this.regionId}: ${error.message}`)
       // Raft dropped a command that a follower forwarded. The follower's store retries.

@@ -66,6 +66,18 @@ describe('an invalid command', () => {
   })
 })
 
+it('a malformed Raft message is dropped, and the store keeps serving', async () => {
+  const s = await Scenario.start()
+  const { meta, node } = s.leader()
+  const { term } = node
+  const entries = [{ type: 'normal', term, index: 1000, data: text(''), context: text('') } as const]
+  s.on(1).store.receive(toPeerMessage(newMessage('append', 101, 102, term + 1, { entries }), s.replica(2)!, meta))
+  await s.run(50)
+  expect(node.term).toBe(term)
+  await s.put('a')
+  await s.end()
+})
+
 /** Connects store 1 to a PD that records heartbeats and sends the operators that the test chooses. */
 function connectPd(s: Scenario) {
   const heartbeats: RegionHeartbeat[] = []
