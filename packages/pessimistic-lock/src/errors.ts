@@ -23,11 +23,11 @@ export class LockWaitTimeoutError extends StrataError {
   }
 }
 
-/** A transaction did not await a call of `lock`, so its work may have run without the lock. This is a bug in the caller. */
+/** A transaction did not await a call of `lock`, so its section may not have run. This is a bug in the caller. */
 export class LockNotAwaitedError extends StrataError {
   readonly code = 'LOCK_NOT_AWAITED'
 
   constructor() {
-    super('the transaction did not await a call of lock(), so it may have run without the lock')
+    super('the transaction did not await a call of lock(), so its section may not have run')
   }
 }

@@ -23,15 +23,17 @@ export interface KeyLocksOptions {
 /** The owner of the locks that one call of {@link KeyLocks.transaction} takes. */
 export interface LockTransaction {
   /**
-   * Resolves when this transaction holds all of `keys`, which it may hold already. They are locked in sorted order, so
-   * transactions that make only one call never deadlock. Concurrent calls take effect one after the other.
+   * Runs `section` once this transaction holds all of `keys`, and resolves to its result. Code in a section thus never runs
+   * without its locks, even if an `await` is missing. The locks are kept until the transaction ends, and sections may nest.
+   *
+   * The keys are locked in sorted order, so transactions that make only one call never deadlock.
    *
    * @throws {@link LockDeadlockError} when the transaction is the victim of a deadlock
    * @throws {@link LockWaitTimeoutError} when a key stays locked for `waitTimeoutMs`
    * @throws ClosedError when the transaction has ended
    * @throws InvalidArgumentError when there is no key, or one is not a string
    */
-  lock(...keys: string[]): Promise<void>
+  lock<T>(keys: string | readonly string[], section: () => T | PromiseLike<T>): Promise<T>
 }
 
 interface Lock {
@@ -47,26 +49,6 @@ interface Owner {
   wait: { readonly lock: Lock; end(error?: Error): void } | undefined
   /** Why the transaction can take no more locks. */
   failure: Error | undefined
-}
-
-/** A promise that knows whether anyone has awaited it. `await` calls the `then` of a subclass. */
-class LockCall extends Promise<void> {
-  static override readonly [Symbol.species] = Promise
-  isAwaited = false
-
-  // biome-ignore lint/suspicious/noThenProperty: this is a promise
-  override then<A = void, B = never>(
-    onLocked?: ((value: undefined) => A | PromiseLike<A>) | null,
-    onFailed?: ((error: unknown) => B | PromiseLike<B>) | null,
-  ): Promise<A | B> {
-    this.isAwaited = true
-    return super.then(onLocked as () => A, onFailed)
-  }
-
-  /** Calls `listener` on success or failure, without counting as an `await`. */
-  onSettled(listener: () => void): Promise<void> {
-    return super.then(listener, listener)
-  }
 }
 
 const optionsCheck = is.options<KeyLocksOptions>({
@@ -88,11 +70,12 @@ const keysCheck = is.arrayOf(is.string)
  * const locks = new KeyLocks()
  * let seats = 10
  * const book = () =>
- *   locks.transaction(async (txn) => {
- *     await txn.lock('flight/12')
- *     const free = await Promise.resolve(seats)
- *     seats = free - 1
- *   })
+ *   locks.transaction((txn) =>
+ *     txn.lock('flight/12', async () => {
+ *       const free = await Promise.resolve(seats)
+ *       seats = free - 1
+ *     }),
+ *   )
  * await Promise.all([book(), book()])
  * console.log(seats) // 8
  * ```
@@ -116,39 +99,53 @@ export class KeyLocks {
    *
    * @returns the result of `work`
    * @throws {@link LockDeadlockError} when the transaction was the victim of a deadlock, even if `work` caught the error
-   * @throws {@link LockNotAwaitedError} when `work` returned without having awaited a call of `lock`
+   * @throws {@link LockNotAwaitedError} when `work` returned before a call of `lock` had settled. Sections that had
+   * started have then finished, and the others never run.
    */
-  async transaction<T>(work: (txn: LockTransaction) => T | PromiseLike<T>): Promise<T> {
+  async transaction<T>(work: (txn: LockTransaction) => T | PromiseLike<T>, ...unexpected: never[]): Promise<T> {
+    if (unexpected.length > 0) throw new InvalidArgumentError('options', 'must be passed to the constructor')
     checkArgument('work', work, is.function)
     const owner: Owner = { startTs: ++this.#lastStartTs, held: [], wait: undefined, failure: undefined }
-    const calls: LockCall[] = []
-    let settledCount = 0
-    let previous = Promise.resolve()
-    const lock = (...keys: string[]) => {
-      if (owner.failure instanceof ClosedError) return Promise.reject(owner.failure)
-      const call = new LockCall((resolve) => resolve(previous.then(() => this.#lockAll(owner, keys))))
-      previous = call.onSettled(() => settledCount++)
-      calls.push(call)
-      return call
+    const sections = new Set<Promise<unknown>>()
+    let pendingCount = 0
+    let previous: Promise<unknown> = Promise.resolve()
+
+    const lock: LockTransaction['lock'] = async (keys, section) => {
+      const list = typeof keys === 'string' ? [keys] : keys
+      checkArgument('keys', list, keysCheck)
+      checkArgument('section', section, is.function)
+      if (list.length === 0) throw new InvalidArgumentError('keys', 'must have at least one key')
+
+      pendingCount++
+      try {
+        const sorted = list.toSorted()
+        const locked = previous.then(() => this.#lockAll(owner, sorted))
+        previous = locked.catch(() => {})
+        await locked
+        if (owner.failure !== undefined) throw owner.failure
+        const running = Promise.resolve(section())
+        sections.add(running)
+        return await running
+      } finally {
+        pendingCount--
+      }
     }
 
     try {
       const result = await work({ lock })
       if (owner.failure !== undefined) throw owner.failure
-      if (settledCount < calls.length || calls.some(({ isAwaited }) => !isAwaited)) throw new LockNotAwaitedError()
+      if (pendingCount > 0) throw new LockNotAwaitedError()
       return result
     } finally {
       owner.failure = new ClosedError('lock transaction')
       owner.wait?.end(owner.failure)
+      if (pendingCount > 0) await Promise.allSettled(sections)
       for (const held of owner.held) this.#handOver(held)
     }
   }
 
-  async #lockAll(owner: Owner, keys: string[]): Promise<void> {
-    checkArgument('keys', keys, keysCheck)
-    if (keys.length === 0) throw new InvalidArgumentError('keys', 'must have at least one key')
-
-    for (const key of keys.sort()) {
+  async #lockAll(owner: Owner, keys: readonly string[]): Promise<void> {
+    for (const key of keys) {
       // The transaction may have ended during an earlier wait, and would never release this key.
       if (owner.failure !== undefined) throw owner.failure
       const lock = this.#locks.get(key)

@@ -9,6 +9,8 @@ import {
 import { forSeeds, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 
+const noop = () => {}
+
 function open(waitTimeoutMs = 600_000) {
   const clock = simulatedClock()
   const locks = new KeyLocks({ clock, waitTimeoutMs })
@@ -16,7 +18,7 @@ function open(waitTimeoutMs = 600_000) {
   const run = (...steps: (string | number)[]) =>
     locks
       .transaction(async (txn) => {
-        for (const step of steps) await (typeof step === 'string' ? txn.lock(step) : sleep(clock, step))
+        for (const step of steps) await (typeof step === 'string' ? txn.lock(step, noop) : sleep(clock, step))
         return clock.now()
       })
       .catch((error: unknown) => error)
@@ -42,7 +44,8 @@ describe('KeyLocks', () => {
   it('keeps the locks of a victim while it rolls back, and reports a deadlock that it has swallowed', async () => {
     const { clock, locks, run } = open()
     const survivor = run('a', 1, 'b')
-    const work = (txn: LockTransaction) => Promise.all([txn.lock('b'), txn.lock('a')]).catch(() => sleep(clock, 5))
+    const work = (txn: LockTransaction) =>
+      Promise.all([txn.lock('b', noop), txn.lock('a', noop)]).catch(() => sleep(clock, 5))
     const victim = locks.transaction(work).catch((error) => error)
     await clock.advance(10)
     expect(await survivor).toBe(6)
@@ -51,35 +54,45 @@ describe('KeyLocks', () => {
 
   it.each([0, 100])('times out a nested transaction after %d ms, and leaves no lock', async (timeoutMs) => {
     const { clock, locks, run } = open(timeoutMs)
-    const nested = locks.transaction((txn) => txn.lock('a').then(() => run('b', 'a')))
+    const nested = locks.transaction((txn) => txn.lock('a', noop).then(() => run('b', 'a')))
     await clock.advance(timeoutMs)
     expect(await nested).toEqual(new LockWaitTimeoutError('a', timeoutMs))
     expect(await run('a', 'b')).toBe(timeoutMs)
   })
 
-  it.each([0, 5, 50])('reports a missing await if the key is held for %d ms, and leaves no lock', async (heldMs) => {
+  it('keeps sections exclusive although nothing awaits them, and reports that', async () => {
     const { clock, locks, run } = open()
-    if (heldMs > 0) void run('a', heldMs)
-    const work = (txn: LockTransaction) => {
-      void txn.lock('a', 'b')
-      void txn.lock('c')
-      return sleep(clock, 10)
+    const events: string[] = []
+    const work = (durationMs: number) => (txn: LockTransaction) => {
+      txn
+        .lock('a', async () => {
+          events.push(`start ${clock.now()}`)
+          await sleep(clock, 10)
+        })
+        .catch(() => events.push('cancelled'))
+      return sleep(clock, durationMs)
     }
-    const end = locks.transaction(work).catch((error) => error)
+    const ends = [5, 5, 15].map((durationMs) => locks.transaction(work(durationMs)).catch((error) => error))
     await clock.advance(50)
-    expect(await end).toBeInstanceOf(LockNotAwaitedError)
-    expect(await run('a', 'b', 'c')).toBe(50)
+    expect(events).toEqual(['start 0', 'cancelled', 'start 10'])
+    for (const end of ends) expect(await end).toBeInstanceOf(LockNotAwaitedError)
+    expect(await run('a')).toBe(50)
   })
 
   it('reports a lock call that outlives its transaction, or follows it', async () => {
     const { locks } = open()
-    await expect(locks.transaction((txn) => void txn.lock('a').catch(() => {}))).rejects.toThrow(LockNotAwaitedError)
-    await expect((await locks.transaction((txn) => txn)).lock('a')).rejects.toThrow(ClosedError)
+    await expect(locks.transaction((txn) => void txn.lock('a', noop).catch(() => {}))).rejects.toThrow(
+      LockNotAwaitedError,
+    )
+    await expect((await locks.transaction((txn) => txn)).lock('a', noop)).rejects.toThrow(ClosedError)
   })
 
   it('rejects invalid keys and options', async () => {
-    for (const keys of [[], [1], [undefined], [['a']], ['a', { timeoutMs: 1 }]])
-      await expect(new KeyLocks().transaction((txn) => txn.lock(...(keys as [])))).rejects.toThrow(InvalidArgumentError)
+    for (const keys of [[[], noop], [1, noop], [undefined, noop], ['a'], ['a', 'b']])
+      await expect(new KeyLocks().transaction((txn) => txn.lock(...(keys as [never, never])))).rejects.toThrow(
+        InvalidArgumentError,
+      )
+    await expect(new KeyLocks().transaction(noop, { waitTimeoutMs: 1 } as never)).rejects.toThrow(InvalidArgumentError)
     for (const options of [{ timeoutMs: 1 }, { waitTimeoutMs: Number.POSITIVE_INFINITY }])
       expect(() => new KeyLocks(options as never)).toThrow(InvalidArgumentError)
   })
@@ -95,8 +108,8 @@ describe('KeyLocks', () => {
       const transfer = (from: number, to: number): Promise<void> =>
         locks
           .transaction(async (txn) => {
-            if (callCount === 2) await txn.lock(`${from}`).then(() => sleep(clock, random.uint32() % 3))
-            await txn.lock(`${from}`, `${to}`)
+            if (callCount === 2) await txn.lock(`${from}`, noop).then(() => sleep(clock, random.uint32() % 3))
+            await txn.lock([`${from}`, `${to}`], noop)
             const before = [...counts]
             await sleep(clock, 1)
             for (const index of [from, to]) counts[index] = before[index]! + 1
