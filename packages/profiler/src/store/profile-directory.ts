@@ -1,8 +1,13 @@
 import { type FileLock, FileLockedError, type FileSystem, type Instant, StrataError } from '@stratakv/core'
-import type { MergeQuery, ProfileEntry, ProfileQuery, Profiles } from '../profile.ts'
+import { checkArgument, is } from '@stratakv/core/internal'
+import { type MergeQuery, type ProfileEntry, type ProfileQuery, type Profiles, profileKindCheck } from '../profile.ts'
 import { hourMs } from './hourly-merge.ts'
 import { ProfileStore, type ProfileStoreDeps, type ProfileStoreOptions } from './profile-store.ts'
 import { coveringEntries, mergeTimeRange } from './stored-merge.ts'
+
+const queryShape = { from: is.anyNumber, to: is.anyNumber, kind: profileKindCheck, thread: is.optional(is.string) }
+const listQueryCheck = is.options<ProfileQuery>(queryShape)
+const mergeQueryCheck = is.object<MergeQuery>({ ...queryShape, kind: is.oneOf('cpu', 'heap') })
 
 /** Process 0 uses the directory itself, so a service with one process has no subdirectory. */
 const pathOf = (directory: string, process: number) => (process === 0 ? directory : `${directory}/process-${process}`)
@@ -90,6 +95,7 @@ export class ProfileDirectory implements Profiles {
   }
 
   async list(query: ProfileQuery = {}): Promise<readonly ProfileEntry[]> {
+    checkArgument('query', query, listQueryCheck)
     const lists: (readonly ProfileEntry[])[] = []
     for (const process of await listProcesses(this.#deps.fileSystem, this.#options.directory)) {
       const entries = (await this.#storeOf(process, query)).list(query)
@@ -102,11 +108,13 @@ export class ProfileDirectory implements Profiles {
     return (await this.#storeOf(entry.process ?? 0, { from: entry.unixMs, to: entry.unixMs + 1 })).read(entry)
   }
 
-  covering(query: MergeQuery): Promise<readonly ProfileEntry[]> {
+  async covering(query: MergeQuery): Promise<readonly ProfileEntry[]> {
+    checkArgument('query', query, mergeQueryCheck)
     return coveringEntries(this, query)
   }
 
-  merged(query: MergeQuery): Promise<Uint8Array | undefined> {
+  async merged(query: MergeQuery): Promise<Uint8Array | undefined> {
+    checkArgument('query', query, mergeQueryCheck)
     return mergeTimeRange(this, query)
   }
 

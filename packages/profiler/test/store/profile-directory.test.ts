@@ -76,3 +76,9 @@ it('a query leaves alone what another process is just creating', async () => {
   expect(await (await open()).list()).toEqual([])
   expect(await fileSystem.stat(segment)).toBeDefined()
 })
+
+it.each([{ knd: 'cpu' }, { kind: 'CPU' }, { from: '2020' }])('rejects the query %o', async (wrong) => {
+  const profiles = await service().open()
+  for (const method of ['list', 'covering', 'merged'] as const)
+    await expect(profiles[method]({ ...firstHour, ...wrong } as never)).rejects.toThrow('query.')
+})
