@@ -29,7 +29,7 @@ function onError(error: unknown) {
 
 const log = await openRaftEngine({ fileSystem: createNodeFileSystem(), clock: systemClock() }, { directory })
 const options = { id: Number(id), voters: [1, 2, 3], snapshotEntryCount: 20 }
-const replica = await startReplica({ log, machine, send, onError }, options)
+const replica = await startReplica({ log, machine, send, onError, onWarning: console.warn }, options)
 
 createServer(async (request, response) => {
   try {

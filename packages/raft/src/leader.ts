@@ -146,7 +146,8 @@ function handleAppendRejected(core: RaftCore, progress: Progress, message: Messa
   if (!progress.reject(index, hint)) return
   core.debug(() => `${core.name} decreased progress of ${formatId(from)} to [${formatProgress(progress)}]`)
   if (progress.state === 'replicate') progress.becomeProbe()
-  sendAppend(core, from, true)
+  // A follower that rejects what it has acknowledged would reject the same probe again, so wait for the next heartbeat.
+  if (index > progress.match) sendAppend(core, from, true)
 }
 
 function handleAppendAccepted(core: RaftCore, progress: Progress, { from, index }: Message): void {

@@ -78,6 +78,15 @@ it('an acknowledgment of entries that the leader does not have is rejected', () 
   expect(() => group.node(1).step(response)).toThrow(withCode('RAFT_INVALID_MESSAGE'))
 })
 
+it('a follower that rejects what it has acknowledged is not probed again at once', () => {
+  const group = new Group(3)
+  group.elect(1)
+  const node = group.node(1)
+  node.reportUnreachable(2)
+  node.step(newMessage('append-response', 1, 2, node.term, { index: node.lastIndex, reject: true, rejectHint: 1 }))
+  expect(node.ready().messages).toEqual([])
+})
+
 describe('a Ready that was not handled', () => {
   const confChange = entry(2, { type: 'conf-change-v2', data: changeData('auto', { type: 'add-node', nodeId: 4 }) })
 

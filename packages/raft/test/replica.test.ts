@@ -51,6 +51,7 @@ class Cluster {
   readonly members = new Map<number, { replica: Replica<number>; machine: History; disk: MemoryDisk }>()
   readonly machines: History[] = []
   readonly errors: unknown[] = []
+  readonly warnings: Error[] = []
   isolated = 0
   readonly #random: Random
 
@@ -80,7 +81,15 @@ class Cluster {
       openRaftEngine({ fileSystem, clock }, { directory: '/log', targetFileSize: KiB(8), purgeThreshold: KiB(16) }),
       1000,
     )
-    const deps = { log, machine, send, clock, random, onError: (error: unknown) => this.errors.push(error) }
+    const deps = {
+      log,
+      machine,
+      send,
+      clock,
+      random,
+      onWarning: (warning: Error) => this.warnings.push(warning),
+      onError: (error: unknown) => this.errors.push(error),
+    }
     const replica = await clock.settle(startReplica(deps, { id, voters, snapshotEntryCount: 5 }), 1000)
     this.members.set(id, { replica, machine, disk })
     this.machines.push(machine)
@@ -155,6 +164,43 @@ it('a follower that has lost its directory stops', async () => {
   expect(cluster.errors).toMatchObject([{ code: 'RAFT_LOG_REGRESSED' }])
 })
 
+async function runningCluster(seed = 1) {
+  const cluster = new Cluster(seededRandom(seed))
+  for (const id of voters) await cluster.start(id)
+  await cluster.clock.advance(5000)
+  const leaderId = cluster.members.get(1)!.replica.leader!
+  return { cluster, leader: cluster.members.get(leaderId)!.replica, followerId: (leaderId % 3) + 1 }
+}
+
+it('a follower whose results differ stops before it serves a read', async () => {
+  const { cluster, leader, followerId } = await runningCluster()
+  cluster.members.get(followerId)!.machine.commands.push('written directly')
+  await cluster.clock.settle(leader.propose(text('a')), 5000)
+  await expect(cluster.clock.settle(cluster.read(followerId), 5000)).rejects.toMatchObject({
+    cause: { code: 'RAFT_DIVERGED' },
+  })
+})
+
+it('a replica on the directory of another group with the same voters is rejected', async () => {
+  const [{ cluster, followerId }, other] = [await runningCluster(1), await runningCluster(2)]
+  await other.cluster.clock.settle(other.leader.propose(text('a')), 5000)
+  await other.cluster.clock.advance(1000)
+  await cluster.start(followerId, other.cluster.members.get(followerId)!.disk.cloneAfterPowerFailure())
+  await expect(cluster.clock.advance(1000)).rejects.toThrow('are from different groups')
+})
+
+it('the leader warns of an unreachable follower, and of no other', async () => {
+  const { cluster, followerId } = await runningCluster()
+  await cluster.clock.advance(20_000)
+  expect(cluster.warnings).toEqual([])
+  cluster.isolated = followerId
+  await cluster.clock.advance(15_000)
+  expect(cluster.warnings[0]).toMatchObject({
+    message: expect.stringContaining(`replica ${followerId} `),
+    cause: { message: 'unreachable' },
+  })
+})
+
 describe('a mistake', () => {
   async function start(deps: Partial<ReplicaDeps<unknown>> = {}, options: Partial<ReplicaOptions> = {}) {
     const clock = simulatedClock()
@@ -167,6 +213,7 @@ describe('a mistake', () => {
         clock,
         send: (to, message) => sent.set(to, message),
         onError: (error) => errors.push(error),
+        onWarning() {},
         ...deps,
       },
       { id: 1, voters: [1], ...options },
@@ -186,6 +233,12 @@ describe('a mistake', () => {
       await expect(start({}, options)).rejects.toThrow(InvalidArgumentError)
     },
   )
+
+  it('of two replicas on one log stops the first', async () => {
+    const log = createMemoryRaftLog()
+    const [first] = [await start({ log }), await start({ log })]
+    await expect(first.replica.propose(text('a'))).rejects.toMatchObject({ cause: { code: 'RAFT_STORAGE_MISMATCH' } })
+  })
 
   it('in the transport is rejected', async () => {
     const { clock, sent } = await start({}, { voters })
@@ -218,6 +271,17 @@ describe('a mistake', () => {
     await expect(replica.read(() => {})).rejects.toThrow(ClosedError)
     expect(errors).toEqual([expect.any(InvalidArgumentError)])
     clock.assertIdle()
+  })
+
+  it('in snapshot causes a warning', async () => {
+    const warnings: Error[] = []
+    const machine = Object.assign(new History(), { snapshot: () => text('[]') })
+    const { replica } = await start(
+      { machine, onWarning: (warning) => warnings.push(warning) },
+      { snapshotEntryCount: 4 },
+    )
+    for (const command of 'abc') await replica.propose(text(command))
+    expect(`${warnings}`).toContain('may omit data')
   })
 
   it('in restore is noticed', async () => {

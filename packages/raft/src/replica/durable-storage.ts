@@ -201,7 +201,11 @@ export class DurableRaftStorage implements RaftStorage {
   }
 
   #enqueue(write: () => Promise<void>): Promise<void> {
-    this.#lastWrite = this.#lastWrite.then(write)
+    this.#lastWrite = this.#lastWrite.then(() => {
+      if ((this.#log.lastIndex(this.#regionId) ?? this.snapshot().index) !== this.lastIndex())
+        throw new RaftError('RAFT_STORAGE_MISMATCH', `something else writes to region ${this.#regionId} of the log`)
+      return write()
+    })
     return this.#lastWrite
   }
 

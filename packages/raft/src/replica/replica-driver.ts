@@ -1,5 +1,7 @@
 import {
   ClosedError,
+  emptyBytes,
+  equalBytes,
   type Instant,
   InvalidArgumentError,
   type LogIndex,
@@ -15,12 +17,16 @@ import { invalidMessageError } from '../node/incoming-message.ts'
 import { SyncNode } from '../node/sync-node.ts'
 import { RaftError } from '../raft-error.ts'
 import { eraftConfChangeCodec } from '../wire/conf-change-codec.ts'
+import { AppliedHistory } from './applied-history.ts'
 import type { DurableRaftStorage } from './durable-storage.ts'
+import { FollowerWatch } from './follower-watch.ts'
 import { GroupCodec } from './group-codec.ts'
 import { expireCalls, type PendingCall, PendingReads } from './pending-reads.ts'
 import type { Replica, ReplicaDeps, ReplicaOptions } from './replica.ts'
 
 const electionTicks = 10
+const leaderMessageTypes = new Set<Message['type']>(['append', 'heartbeat', 'read-index-response'])
+const watchTicks = 50
 /** As in TiKV. */
 const purgeIntervalMs = 10_000
 /** Bounds the memory of the log if the commands are large. */
@@ -45,24 +51,27 @@ export class ReplicaDriver<Result> implements Replica<Result> {
   readonly #queued = new Set<PendingCall<Result> & { readonly command: Uint8Array }>()
   readonly #proposed = new Map<LogIndex, PendingCall<Result> & { readonly term: Term }>()
   readonly #snapshotDeadlines = new Map<NodeId, Instant>()
-  #appliedIndex: LogIndex
+  readonly #applied = new AppliedHistory()
+  readonly #followers = new FollowerWatch()
   #bytesSinceSnapshot = 0
   /** Set when the log engine cannot free its old files before this log is compacted. */
   #needsCompaction = false
   #nextPurgeAt: Instant
-  #lastSendError: unknown
+  #nextWatchAt: Instant
+  /** The latest error of `send` for each replica. */
+  readonly #sendErrors = new Map<NodeId, unknown>()
   #timer: Timer
   #polling: Promise<void> | undefined
   #purging: Promise<void> | undefined
   #isStopped = false
+  #stopCause: unknown
 
   constructor(storage: DurableRaftStorage, deps: Required<ReplicaDeps<Result>>, options: Required<ReplicaOptions>) {
     const { clock, random } = deps
-    const { index, confState } = storage.snapshot()
+    const { confState } = storage.snapshot()
     this.#storage = storage
     this.#deps = deps
     this.#options = options
-    this.#appliedIndex = index
     this.#codec = new GroupCodec(options.regionId, confState.voters)
     this.#reads = new PendingReads(random)
     this.#node = new SyncNode(
@@ -70,9 +79,17 @@ export class ReplicaDriver<Result> implements Replica<Result> {
       { id: options.id, electionTicks, heartbeatTicks: 1, avoidSplitVotes: true, takeBuffers: true },
     )
 
+    this.#restore(storage.snapshot())
+    this.#nextWatchAt = clock.now()
     if (confState.voters.length === 1) this.#node.campaign()
     this.#nextPurgeAt = clock.now() + purgeIntervalMs
     this.#timer = clock.after(0, () => this.#tick())
+  }
+
+  /** Applies the stored entries that are known to be committed. */
+  async replay(): Promise<void> {
+    this.#schedulePoll()
+    await this.#polling
   }
 
   get leader(): NodeId | undefined {
@@ -94,11 +111,18 @@ export class ReplicaDriver<Result> implements Replica<Result> {
   receive(bytes: Uint8Array): void {
     checkBytes('message', bytes)
     if (this.#isStopped) return
-    const message = this.#codec.decode(new Uint8Array(bytes))
+    const { message, sender } = this.#codec.decode(new Uint8Array(bytes))
     if (message.type === 'propose' || !this.#storage.snapshot().confState.voters.includes(message.from))
       throw invalidMessageError('no replica of this group has sent it')
+    const { groupId } = this.#applied
+    if (groupId !== 0 && sender.groupId !== 0 && sender.groupId !== groupId)
+      throw invalidMessageError(
+        `the logs of replicas ${message.from} and ${this.#options.id} are from different groups`,
+      )
 
     try {
+      if (leaderMessageTypes.has(message.type)) this.#applied.compare(sender)
+      this.#followers.onMessage(message.from)
       this.#node.step(message)
     } catch (error) {
       if (error instanceof RaftError && error.code === 'RAFT_INVALID_MESSAGE') throw error
@@ -113,7 +137,7 @@ export class ReplicaDriver<Result> implements Replica<Result> {
   }
 
   #call<Value>(register: (call: PendingCall<Value>) => void): Promise<Value> {
-    if (this.#isStopped) throw new ClosedError('the replica')
+    if (this.#isStopped) throw this.#closedError()
     return new Promise((resolve, reject) => {
       register({ deadline: this.#deps.clock.now() + this.#options.timeoutMs, resolve, reject })
       this.#schedulePoll()
@@ -127,8 +151,8 @@ export class ReplicaDriver<Result> implements Replica<Result> {
     this.#node.tick()
     this.#reads.retry()
 
-    const reason = `no majority has responded within ${this.#options.timeoutMs} ms`
-    const cause = this.#lastSendError
+    const reason = `this replica has not reached a majority or caught up within ${this.#options.timeoutMs} ms`
+    const [cause] = this.#sendErrors.values()
     const timeoutError = () => new RaftError('RAFT_TIMEOUT', reason, { cause })
     this.#reads.expire(now, timeoutError)
     expireCalls(this.#queued, now, timeoutError)
@@ -137,6 +161,16 @@ export class ReplicaDriver<Result> implements Replica<Result> {
 
     if (now >= this.#nextPurgeAt) this.#purging = this.#purge().catch((error) => this.#fail(error))
     this.#schedulePoll()
+    if (now >= this.#nextWatchAt) this.#watchFollowers(now)
+  }
+
+  #watchFollowers(now: Instant): void {
+    const intervalMs = watchTicks * this.#options.heartbeatIntervalMs
+    this.#nextWatchAt = now + intervalMs
+    for (const id of this.#followers.check(this.#node)) {
+      const text = `replica ${id} has not responded or made progress for ${intervalMs} ms`
+      this.#deps.onWarning(new RaftError('RAFT_TIMEOUT', text, { cause: this.#sendErrors.get(id) }))
+    }
   }
 
   async #purge(): Promise<void> {
@@ -199,8 +233,12 @@ export class ReplicaDriver<Result> implements Replica<Result> {
     if (ready.snapshot !== undefined) this.#restore(ready.snapshot)
     for (const entry of ready.committedEntries) this.#apply(entry)
     for (const state of ready.readStates) this.#reads.confirm(state)
-    this.#reads.onApplied(this.#appliedIndex)
+    this.#reads.onApplied(this.#applied.index)
     this.#node.advance()
+
+    // Several leaders may propose an id. The first that is applied counts.
+    if (ready.softState?.role === 'leader' && this.#node.role === 'leader' && this.#applied.groupId === 0)
+      this.#node.propose(emptyBytes, new TextEncoder().encode(`${this.#deps.random.uint32() || 1}`))
   }
 
   async #send(message: Message): Promise<void> {
@@ -208,10 +246,10 @@ export class ReplicaDriver<Result> implements Replica<Result> {
     if (type === 'snapshot') this.#snapshotDeadlines.set(to, this.#deps.clock.now() + snapshotTimeoutMs)
     let isSent = true
     try {
-      await this.#deps.send(to, this.#codec.encode(message))
+      await this.#deps.send(to, this.#codec.encode(message, this.#applied))
     } catch (error) {
       isSent = false
-      this.#lastSendError = error
+      this.#sendErrors.set(to, error)
       this.#node.reportUnreachable(to)
     }
     if (type === 'snapshot') this.#reportSnapshot(to, isSent)
@@ -223,17 +261,17 @@ export class ReplicaDriver<Result> implements Replica<Result> {
     this.#node.reportSnapshot(to, isSent)
   }
 
-  #restore({ index, data }: Snapshot): void {
-    this.#deps.machine.restore(data)
-    this.#appliedIndex = index
+  #restore(snapshot: Snapshot): void {
+    this.#deps.machine.restore(this.#applied.restore(snapshot))
     this.#bytesSinceSnapshot = 0
     expireCalls(this.#proposed, Number.POSITIVE_INFINITY, () => outcomeUnknownError('the leader has changed'))
   }
 
-  #apply({ index, term, data }: Entry): void {
+  #apply(entry: Entry): void {
+    const { index, term, data } = entry
     // Each leader begins its term with an empty entry.
     const result = data.length > 0 ? this.#deps.machine.apply(data) : undefined
-    this.#appliedIndex = index
+    this.#applied.add(entry, result)
     this.#bytesSinceSnapshot += data.length
 
     const call = this.#takeProposed(index)
@@ -248,7 +286,7 @@ export class ReplicaDriver<Result> implements Replica<Result> {
   }
 
   get #isSnapshotDue(): boolean {
-    const entryCount = this.#appliedIndex - this.#storage.snapshot().index
+    const entryCount = this.#applied.index - this.#storage.snapshot().index
     if (entryCount === 0) return false
     return (
       this.#needsCompaction ||
@@ -258,13 +296,29 @@ export class ReplicaDriver<Result> implements Replica<Result> {
   }
 
   #takeSnapshot(): Promise<void> {
+    const state = this.#deps.machine.snapshot()
+    const previous = this.#storage.snapshot()
+    // As with a stub, or with `JSON.stringify` of a Map. Only the first snapshot is compared, because a state may recur.
+    if (
+      previous.index === 1 &&
+      this.#bytesSinceSnapshot > 0 &&
+      equalBytes(AppliedHistory.initialData(state), previous.data)
+    )
+      this.#deps.onWarning(
+        new InvalidArgumentError('deps.machine.snapshot', 'still returns the initial state, so it may omit data'),
+      )
+
     this.#needsCompaction = false
     this.#bytesSinceSnapshot = 0
     return this.#storage.saveSnapshot(
-      this.#appliedIndex,
+      this.#applied.index,
       this.#storage.snapshot().confState,
-      this.#deps.machine.snapshot(),
+      this.#applied.snapshot(state),
     )
+  }
+
+  #closedError(): ClosedError {
+    return Object.assign(new ClosedError('the replica'), { cause: this.#stopCause })
   }
 
   #fail(error: unknown): void {
@@ -275,8 +329,9 @@ export class ReplicaDriver<Result> implements Replica<Result> {
 
   #stop(cause: unknown): void {
     this.#isStopped = true
+    this.#stopCause ??= cause
     this.#timer.cancel()
-    const closedError = () => new ClosedError('the replica')
+    const closedError = () => this.#closedError()
     this.#reads.expire(Number.POSITIVE_INFINITY, closedError)
     expireCalls(this.#queued, Number.POSITIVE_INFINITY, closedError)
     expireCalls(this.#proposed, Number.POSITIVE_INFINITY, () => outcomeUnknownError('the replica has stopped', cause))

@@ -9,6 +9,8 @@ export interface StateMachine<Result> {
   /**
    * Executes a command. Every replica does so in the same order, and again after a restart. So the effect may depend only
    * on the state and the command: not on the time, on random numbers or on I/O. Reject a command through the result.
+   *
+   * Results that are not objects are compared with the leader's. A replica whose results differ stops.
    */
   apply(command: Uint8Array): Result
   /** Encodes the whole state. */
@@ -32,8 +34,13 @@ export interface ReplicaDeps<Result> {
    * authenticate messages.
    */
   readonly send: (to: NodeId, message: Uint8Array<ArrayBuffer>) => unknown
-  /** Called once if the replica stops by itself: its log or state machine has thrown, or it has lost stored data. */
+  /** Called once if the replica stops by itself: its log or state machine has thrown, it has lost stored data, or it has diverged. */
   readonly onError: (error: unknown) => void
+  /**
+   * Called on the leader, every 50 heartbeat intervals, for each follower that is unreachable or cannot catch up. Also
+   * called if the first snapshot shows no effect of any command.
+   */
+  readonly onWarning: (warning: Error) => void
   /** Default: the system's. */
   readonly clock?: Clock
   /** Must yield other numbers on each start. Default: the system's. */

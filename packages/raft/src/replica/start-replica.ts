@@ -1,5 +1,6 @@
 import { equalBytes, InvalidArgumentError, isPromise, systemClock, systemRandom } from '@stratakv/core'
 import { checkArgument, checkBytes, is } from '@stratakv/core/internal'
+import { AppliedHistory } from './applied-history.ts'
 import { DurableRaftStorage, identityShape } from './durable-storage.ts'
 import type { Replica, ReplicaDeps, ReplicaOptions, StateMachine } from './replica.ts'
 import { ReplicaDriver } from './replica-driver.ts'
@@ -9,6 +10,7 @@ const depsCheck = is.object<ReplicaDeps<unknown>>({
   machine: is.implementing('StateMachine', 'apply', 'snapshot', 'restore'),
   send: is.function,
   onError: is.function,
+  onWarning: is.function,
   clock: is.optional(is.clock),
   random: is.optional(is.random),
 })
@@ -43,6 +45,7 @@ const optionsCheck = is.object<ReplicaOptions>({
  *     },
  *     send: (to, body) => fetch(`http://node-${to}/raft`, { method: 'POST', body }),
  *     onError: console.error,
+ *     onWarning: console.warn,
  *   },
  *   { id: 1, voters: [1] },
  * )
@@ -57,19 +60,25 @@ export async function startReplica<Result>(
 ): Promise<Replica<Result>> {
   checkArgument('deps', deps, depsCheck)
   checkArgument('options', options, optionsCheck)
-  const { log, send, onError, clock = systemClock(), random = systemRandom() } = deps
+  const { log, send, onError, onWarning, clock = systemClock(), random = systemRandom() } = deps
   const { id, voters, regionId = 1, heartbeatIntervalMs = 100, snapshotEntryCount = 10_000 } = options
   const { timeoutMs = 50 * heartbeatIntervalMs } = options
   if (voters.length === 0) throw new InvalidArgumentError('options.voters', 'must not be empty')
 
   const machine = guardMachine(deps.machine)
-  const storage = await DurableRaftStorage.open(log, { id, voters, regionId, initialData: machine.snapshot() })
-  machine.restore(storage.snapshot().data)
-  return new ReplicaDriver(
+  const storage = await DurableRaftStorage.open(log, {
+    id,
+    voters,
+    regionId,
+    initialData: AppliedHistory.initialData(machine.snapshot()),
+  })
+  const replica = new ReplicaDriver(
     storage,
-    { log, machine, send, onError, clock, random },
+    { log, machine, send, onError, onWarning, clock, random },
     { id, voters, regionId, heartbeatIntervalMs, timeoutMs, snapshotEntryCount },
   )
+  await replica.replay()
+  return replica
 }
 
 /** Keeps the application's code away from the log's bytes, and checks what it returns. */

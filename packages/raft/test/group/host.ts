@@ -214,6 +214,7 @@ class SyncDriver implements Driver {
     host.installed(write)
     host.send(ready.messages)
     host.apply(ready.committedEntries)
+    if (ready.committedEntries.some(({ type }) => type !== 'normal')) host.store()
     this.node.advance()
   }
 
