@@ -49,6 +49,7 @@ export async function openEngine(name: VariantName, clock: Clock, options: Engin
       return openRaftEngine(
         { fileSystem: openFileSystem().fileSystem, clock },
         {
+          zeroCopy: true,
           directory,
           targetFileSize,
           purgeThreshold,

@@ -54,7 +54,10 @@ async function openStore(
   const [clock, fileSystem] = [systemClock(), createNodeFileSystem()]
   const engine = await openRocksdbEngine({ path: join(directory, `kv-${storeId}`) })
   await prepareRegions(engine, regions)
-  const logEngine = await openRaftEngine({ fileSystem, clock }, { directory: join(directory, `log-${storeId}`) })
+  const logEngine = await openRaftEngine(
+    { fileSystem, clock },
+    { zeroCopy: true, directory: join(directory, `log-${storeId}`) },
+  )
   const config = configSchema().complete({
     'raftstore.raft-base-tick-interval': 100,
     'raftstore.store-io-pool-size': poolSize,

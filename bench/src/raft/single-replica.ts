@@ -136,7 +136,7 @@ async function openRaft(directory: string): Promise<Variant> {
   // As in a server: use the native file system if it is built.
   const fileSystem = findNativeFileSystem() ?? createNodeFileSystem()
   const clock = systemClock()
-  const logEngine = await openRaftEngine({ fileSystem, clock }, { directory: `${directory}-log` })
+  const logEngine = await openRaftEngine({ fileSystem, clock }, { zeroCopy: true, directory: `${directory}-log` })
   const store = await RaftStore.open(
     {
       engine,

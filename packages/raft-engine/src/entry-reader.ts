@@ -15,8 +15,10 @@ interface BlockEntries {
 export class EntryReader {
   readonly #files: FileTable
   readonly #blocks: BlockReader
+  readonly #zeroCopy: boolean
 
-  constructor(files: FileTable, blocks: BlockReader) {
+  constructor(files: FileTable, blocks: BlockReader, { zeroCopy }: { readonly zeroCopy: boolean }) {
+    this.#zeroCopy = zeroCopy
     this.#files = files
     this.#blocks = blocks
   }
@@ -69,7 +71,8 @@ export class EntryReader {
           `entry ends at offset ${end}, past the block size of ${block.length}`,
         )
       }
-      entries.push(block.subarray(begin, end))
+      const entry = block.subarray(begin, end)
+      entries.push(this.#zeroCopy ? entry : new Uint8Array(entry))
     }
   }
 

@@ -1,4 +1,4 @@
-import { is } from '@stratakv/core/internal'
+import { type Check, is } from '@stratakv/core/internal'
 import type { LogQueue } from './format/file-name.ts'
 
 /** A part of the log that recovery has dropped or found missing. */
@@ -9,6 +9,7 @@ export interface LogTruncation {
    * - `corruption`: synced data is lost. Only the recovery mode `tolerate-any-corruption` accepts that.
    */
   readonly kind: 'unused' | 'torn-tail' | 'corruption'
+  /** The file, or the log's directory if the data was already missing. */
   readonly path: string
   /** Where the valid part of the file ends, in bytes. */
   readonly offset: number
@@ -39,10 +40,15 @@ export interface RaftEngineListener {
   onPurged?(queue: LogQueue, seq: number): void
 }
 
-export const raftEngineListenerCheck = is.having<RaftEngineListener>({
+const methods = {
   onTruncated: is.optional(is.function),
   onFileOpened: is.optional(is.function),
   onAppended: is.optional(is.function),
   onApplied: is.optional(is.function),
   onPurged: is.optional(is.function),
-})
+}
+const [literalCheck, instanceCheck] = [is.object<RaftEngineListener>(methods), is.having<RaftEngineListener>(methods)]
+
+/** In an object literal, any other property is a misspelt method. */
+export const raftEngineListenerCheck: Check = (value) =>
+  (is.plainObject(value) === undefined ? literalCheck : instanceCheck)(value)

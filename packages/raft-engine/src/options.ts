@@ -84,6 +84,11 @@ export interface RaftEngineOptions {
    * Size of the cache for entry blocks. Default 8 MiB. TiKV has no such option: its engine caches one block per thread.
    */
   readonly readCacheSize?: number
+  /**
+   * `write` and the reads do not copy bytes. The caller must then not modify what it passes until the write has settled,
+   * nor ever what it reads. Default false.
+   */
+  readonly zeroCopy?: boolean
 }
 
 export type SanitizedOptions = Required<Omit<RaftEngineOptions, 'spillDirectory' | 'memoryLimit'>> &
@@ -188,6 +193,7 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
     enableLogRecycle,
     prefillForRecycle,
     prefillLimit: checkSize('prefill-limit', options.prefillLimit ?? purgeThreshold, 0, 'a number of bytes'),
+    zeroCopy: options.zeroCopy ?? false,
     readCacheSize: checkSize('read-cache-size', options.readCacheSize ?? MiB(8), 0, 'a number of bytes'),
   }
 }
@@ -216,5 +222,6 @@ export const raftEngineOptionsCheck = is.object<RaftEngineOptions>({
   enableLogRecycle: is.optional(is.boolean),
   prefillForRecycle: is.optional(is.boolean),
   prefillLimit: is.optional(is.nonNegative),
+  zeroCopy: is.optional(is.boolean),
   readCacheSize: is.optional(is.nonNegative),
 })

@@ -4,6 +4,7 @@ import { decodeFileHeader, encodeFileHeader, type FileHeader } from './format/fi
 import { type LogQueue, logFileName } from './format/file-name.ts'
 import { SyncMarkers, syncMarkerBytes } from './format/sync-marker.ts'
 import type { RaftEngineListener } from './listener.ts'
+import type { LogBounds } from './log-bounds.ts'
 import type { FileTable, LogFile } from './log-file.ts'
 import type { RaftEngineMetrics } from './metrics.ts'
 import type { SanitizedOptions } from './options.ts'
@@ -21,6 +22,8 @@ export interface PipeLogDeps {
   readonly metrics: RaftEngineMetrics
   readonly listeners: readonly RaftEngineListener[]
   readonly poison: Poison
+  /** Called after a new file has become durable, and before old ones are removed. */
+  readonly recordBounds: () => Promise<void>
   /** The pool of recycled files, or undefined if log recycling is disabled. */
   readonly recycled: RecycledFiles | undefined
 }
@@ -104,6 +107,10 @@ export class PipeLog {
     return this.#unsyncedBytes === 0
   }
 
+  get bounds(): LogBounds[LogQueue] {
+    return { firstSeq: this.firstSeq, seq: this.active.seq, endOffset: this.active.endOffset - this.#unsyncedBytes }
+  }
+
   get isFull(): boolean {
     return this.active.endOffset >= this.#options.targetFileSize
   }
@@ -185,6 +192,7 @@ export class PipeLog {
       throw this.#deps.poison.set(error)
     }
     await this.#open(old.seq + 1)
+    await this.#deps.recordBounds()
     this.#deps.metrics.observeRotate(this.#deps.clock.now() - started)
     this.#deps.metrics.setFileCount(this.queue, this.#files.length)
   }
@@ -210,6 +218,7 @@ export class PipeLog {
       this.#pendingRemoval.push(file)
       await file.handle.close()
     }
+    if (this.#pendingRemoval.length > 0) await this.#deps.recordBounds()
     while (this.#pendingRemoval.length > 0) {
       const file = this.#pendingRemoval[0]!
       const { recycled, fileSystem } = this.#deps
@@ -232,6 +241,7 @@ export class PipeLog {
       if (!this.#deps.poison.isSet && this.#files.length > 0) {
         await this.active.handle.truncate(this.active.endOffset)
         await this.active.handle.sync('all')
+        this.#unsyncedBytes = 0
       }
     } finally {
       for (const { handle } of this.#files) await handle.close()

@@ -31,12 +31,12 @@ import {
 import { createChecksum, createCompressor, createKernels } from '@stratakv/wasm'
 import { BlockCache } from './block-cache.ts'
 import { BlockReader } from './block-reader.ts'
-import { readCloseRecord, writeCloseRecord } from './close-record.ts'
 import { EntryReader } from './entry-reader.ts'
 import { BatchReader } from './format/batch-reader.ts'
 import { LogBatchWriter } from './format/batch-writer.ts'
 import { type LogTruncation, type RaftEngineListener, raftEngineListenerCheck } from './listener.ts'
 import { LiveCounts } from './live-counts.ts'
+import { readLogBounds, writeLogBounds } from './log-bounds.ts'
 import { listLogFiles, lockDirectories } from './log-directory.ts'
 import { FileTable } from './log-file.ts'
 import { MemTables } from './memtables.ts'
@@ -45,7 +45,7 @@ import { type RaftEngineOptions, raftEngineOptionsCheck, sanitizeOptions } from 
 import { PipeLog, type PipeLogDeps } from './pipe-log.ts'
 import { Poison } from './poison.ts'
 import { Purger } from './purger.ts'
-import { recoverQueue } from './recovery.ts'
+import { checkBounds, recoverQueue } from './recovery.ts'
 import { RecycledFiles, removeDurably } from './recycled-files.ts'
 import { LogReplayer } from './replay.ts'
 import { Rewriter } from './rewriter.ts'
@@ -152,11 +152,34 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
       for (const listener of listeners) listener.onTruncated?.(truncation)
     }
     const listing = await listLogFiles(fileSystem, sanitized, report)
-    const closeRecord = await readCloseRecord({ fileSystem, checksum }, sanitized.directory)
+    const logBounds = await readLogBounds({ fileSystem, checksum }, sanitized.directory)
     const replayer = new LogReplayer(regions, new MemTables(counts), new BatchReader(checksum))
-    const recoveryDeps = { fileSystem, checksum, files, replayer, closeRecord, report }
+    const recoveryDeps = { fileSystem, checksum, files, replayer, logBounds, report }
     const recycled = sanitized.enableLogRecycle ? new RecycledFiles(fileSystem, sanitized, metrics) : undefined
-    const pipeDeps: PipeLogDeps = { fileSystem, clock, checksum, files, metrics, listeners, poison, recycled }
+    await checkBounds(listing, recoveryDeps, sanitized)
+
+    // The writes take turns, because an older `firstSeq` must not replace a newer one.
+    let lastBoundsWrite = Promise.resolve()
+    const recordBounds = (): Promise<void> => {
+      const write = () =>
+        writeLogBounds({ fileSystem, checksum }, sanitized.directory, {
+          append: append.bounds,
+          rewrite: rewrite.bounds,
+        })
+      lastBoundsWrite = lastBoundsWrite.then(write, write)
+      return lastBoundsWrite
+    }
+    const pipeDeps: PipeLogDeps = {
+      fileSystem,
+      clock,
+      checksum,
+      files,
+      metrics,
+      listeners,
+      poison,
+      recycled,
+      recordBounds,
+    }
     const openQueue = async (queue: 'append' | 'rewrite'): Promise<PipeLog> => {
       const recovered = await recoverQueue(queue, listing[queue], recoveryDeps, sanitized)
       const pipe = new PipeLog(queue, pipeDeps, sanitized, recovered)
@@ -169,6 +192,7 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
     if (recycled !== undefined) await recycled.prefill(listing.reserved, append.fileCount)
     else for (const file of listing.reserved) await removeDurably(fileSystem, file)
     for (const pipe of pipes) await pipe.start()
+    await recordBounds()
 
     const blocks = new BlockReader({ files, checksum, compressor, cache })
     const newWriter = () =>
@@ -235,14 +259,11 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
       recycled,
       writeQueue,
       purger,
-      entryReader: new EntryReader(files, blocks),
+      entryReader: new EntryReader(files, blocks, sanitized),
       poison,
       locks,
-      recordClose: () =>
-        writeCloseRecord({ fileSystem, checksum }, sanitized.directory, {
-          append: append.active,
-          rewrite: rewrite.active,
-        }),
+      recordBounds,
+      zeroCopy: sanitized.zeroCopy,
     })
   } catch (error) {
     for (const pipe of pipes) await pipe.close().catch(() => {})
@@ -269,7 +290,8 @@ interface Components {
   readonly entryReader: EntryReader
   readonly poison: Poison
   readonly locks: readonly FileLock[]
-  readonly recordClose: () => Promise<void>
+  readonly zeroCopy: boolean
+  readonly recordBounds: () => Promise<void>
 }
 
 const purgeOptionsCheck = is.options<{ readonly isSpaceShort?: boolean }>({ isSpaceShort: is.boolean })
@@ -292,7 +314,7 @@ class RaftEngineImpl implements RaftEngine {
     }
     const { sync } = options
     if (this.#closing !== undefined) return Promise.reject(closedError())
-    return this.#components.writeQueue.write(changes, sync)
+    return this.#components.writeQueue.write(this.#components.zeroCopy ? changes : changes.map(copyChange), sync)
   }
 
   async append(
@@ -318,21 +340,23 @@ class RaftEngineImpl implements RaftEngine {
 
   get(regionId: RegionId, key: Uint8Array): Uint8Array | undefined {
     this.#checkOpen()
-    const { clock, metrics, regions } = this.#components
+    const { clock, metrics } = this.#components
     const started = clock.now()
-    const value = regions.get(regionId)?.get(key)?.value
+    const value = this.#region(regionId)?.get(key)?.value
     metrics.observeValueRead(clock.now() - started)
-    return value
+    return value === undefined || this.#components.zeroCopy ? value : copy(value)
   }
 
   values(regionId: RegionId, range: RaftLogValueRange = {}): readonly RaftLogValue[] {
     this.#checkOpen()
-    return this.#components.regions.get(regionId)?.values(range) ?? []
+    const values = this.#region(regionId)?.values(range) ?? []
+    return this.#components.zeroCopy ? values : values.map(([key, value]) => [copy(key), copy(value)])
   }
 
   entry(regionId: RegionId, index: LogIndex): MaybePromise<Uint8Array | undefined> {
+    checkArgument('index', index, is.unsigned)
     this.#checkOpen()
-    const region = this.#components.regions.get(regionId)
+    const region = this.#region(regionId)
     const firstIndex = region?.firstIndex
     if (region === undefined || firstIndex === undefined) return undefined
     if (index < firstIndex || index > region.lastIndex!) return undefined
@@ -348,8 +372,10 @@ class RaftEngineImpl implements RaftEngine {
   ): MaybePromise<readonly Uint8Array[]> {
     const { maxBytes = Number.POSITIVE_INFINITY } = options
     this.#checkOpen()
+    checkArgument('from', from, is.unsigned)
+    checkArgument('to', to, is.unsigned)
     if (from >= to) return []
-    const region = this.#components.regions.get(regionId)
+    const region = this.#region(regionId)
     const firstIndex = region?.firstIndex
     if (region === undefined || firstIndex === undefined) throw raftLogUnavailableError(regionId, from, undefined)
     if (from < firstIndex) throw raftLogCompactedError(regionId, from, firstIndex)
@@ -370,12 +396,12 @@ class RaftEngineImpl implements RaftEngine {
 
   firstIndex(regionId: RegionId): LogIndex | undefined {
     this.#checkOpen()
-    return this.#components.regions.get(regionId)?.firstIndex
+    return this.#region(regionId)?.firstIndex
   }
 
   lastIndex(regionId: RegionId): LogIndex | undefined {
     this.#checkOpen()
-    return this.#components.regions.get(regionId)?.lastIndex
+    return this.#region(regionId)?.lastIndex
   }
 
   regions(): RegionId[] {
@@ -425,7 +451,7 @@ class RaftEngineImpl implements RaftEngine {
   }
 
   async #close(): Promise<void> {
-    const { writeQueue, purger, append, rewrite, recycled, cache, poison, locks, recordClose } = this.#components
+    const { writeQueue, purger, append, rewrite, recycled, cache, poison, locks, recordBounds } = this.#components
     await writeQueue.waitForIdle()
     await purger.waitForIdle()
     try {
@@ -433,16 +459,29 @@ class RaftEngineImpl implements RaftEngine {
       await rewrite.close()
       if (poison.isSet) return
       await recycled?.close()
-      await recordClose()
+      await recordBounds()
     } finally {
       cache.clear()
       for (const lock of locks) await lock.release()
     }
   }
 
+  #region(regionId: RegionId) {
+    checkArgument('regionId', regionId, is.unsigned)
+    return this.#components.regions.get(regionId)
+  }
+
   #checkOpen(): void {
     if (this.#closing !== undefined) throw closedError()
   }
+}
+
+const copy = (bytes: Uint8Array) => new Uint8Array(bytes)
+
+function copyChange(change: RaftLogChange): RaftLogChange {
+  if (change.type === 'append') return { ...change, entries: change.entries.map(copy) }
+  if (change.type === 'put') return { ...change, key: copy(change.key), value: copy(change.value) }
+  return change.type === 'delete' ? { ...change, key: copy(change.key) } : { ...change }
 }
 
 function closedError(): ClosedError {

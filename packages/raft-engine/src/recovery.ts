@@ -1,15 +1,14 @@
 import { type Checksum, type File, type FileSystem, NoSpaceError, RaftLogCorruptionError } from '@stratakv/core'
 import { type BatchScan, scanBatches } from './batch-scan.ts'
-import { type CloseRecord, closeRecordPath, describeMissingEnd, wasClosedAfter } from './close-record.ts'
 import { type DamagedTail, examineDamage } from './damaged-tail.ts'
 import { copyFileRange, unusedBackupPath } from './file-backup.ts'
 import { decodeFileHeader, encodeFileHeader, type FileHeader, maxFileHeaderBytes } from './format/file-header.ts'
 import type { LogQueue } from './format/file-name.ts'
 import type { LogTruncation } from './listener.ts'
-import type { LogFileInfo } from './log-directory.ts'
+import { describeMissingData, type LogBounds, reachesBeyond, removeLogBounds } from './log-bounds.ts'
+import type { LogDirectoryContents, LogFileInfo } from './log-directory.ts'
 import type { FileTable, LogFile } from './log-file.ts'
 import type { SanitizedOptions } from './options.ts'
-import { removeDurably } from './recycled-files.ts'
 import type { LogReplayer } from './replay.ts'
 
 // The memtables are never saved. Opening a log rebuilds them from the files:
@@ -23,7 +22,7 @@ import type { LogReplayer } from './replay.ts'
 // 5. Merge the two sets of memtables. The append queue wins, because the rewrite queue has only copies of older data.
 //
 // A file is synced before its successor is created, so a crash can tear only the last file of a queue. Only there are
-// the checksums of the entries verified too. Damage there is a torn tail, unless the close record or a later sync
+// the checksums of the entries verified too. Damage there is a torn tail, unless the bounds file or a later sync
 // marker shows that it was synced.
 
 export interface RecoveryDeps {
@@ -31,7 +30,7 @@ export interface RecoveryDeps {
   readonly checksum: Checksum
   readonly files: FileTable
   readonly replayer: LogReplayer
-  readonly closeRecord: CloseRecord | undefined
+  readonly logBounds: LogBounds | undefined
   readonly report: (truncation: LogTruncation) => void
 }
 
@@ -53,8 +52,6 @@ export async function recoverQueue(
   deps: RecoveryDeps,
   options: SanitizedOptions,
 ): Promise<LogFile[]> {
-  await checkQueueEnd(queue, fileInfos.at(-1), deps, options)
-
   const recovered: LogFile[] = []
   const prefetched: Promise<OpenedFile>[] = []
   let nextIndex = 0
@@ -85,23 +82,27 @@ export async function recoverQueue(
   }
 }
 
-/** Fails if the queue is shorter than when it was closed, unless the recovery mode tolerates that. */
-async function checkQueueEnd(
-  queue: LogQueue,
-  last: LogFileInfo | undefined,
-  deps: RecoveryDeps,
-  options: SanitizedOptions,
+/** Fails if files or bytes within the recorded bounds are missing, unless the recovery mode tolerates that. */
+export async function checkBounds(
+  listing: LogDirectoryContents,
+  { fileSystem, logBounds, report }: RecoveryDeps,
+  { directory, recoveryMode }: SanitizedOptions,
 ): Promise<void> {
-  const { fileSystem, closeRecord, report } = deps
-  if (closeRecord === undefined) return
-  const endOffset = last === undefined ? 0 : (await fileSystem.stat(last.path))!.sizeBytes
-  if (!wasClosedAfter(closeRecord, queue, { seq: last?.seq ?? 0, endOffset })) return
+  if (logBounds === undefined) return
+  const extent = async (files: readonly LogFileInfo[]) => {
+    const last = files.at(-1)
+    const endOffset = last === undefined ? 0 : (await fileSystem.stat(last.path))!.sizeBytes
+    return { firstSeq: files[0]?.seq ?? 0, seq: last?.seq ?? 0, endOffset }
+  }
+  const detail = describeMissingData(logBounds, {
+    append: await extent(listing.append),
+    rewrite: await extent(listing.rewrite),
+  })
+  if (detail === undefined) return
 
-  const path = last?.path ?? options.directory
-  const detail = describeMissingEnd(closeRecord, queue)
-  if (options.recoveryMode !== 'tolerate-any-corruption') throw lostDataError(path, last && endOffset, detail)
-  report({ kind: 'corruption', path, offset: endOffset, lengthBytes: 0, detail, backupPath: undefined })
-  await removeCloseRecord(fileSystem, options)
+  if (recoveryMode !== 'tolerate-any-corruption') throw lostDataError(directory, undefined, detail)
+  report({ kind: 'corruption', path: directory, offset: 0, lengthBytes: 0, detail, backupPath: undefined })
+  await removeLogBounds(fileSystem, directory)
 }
 
 async function openFile(
@@ -189,10 +190,10 @@ async function truncateFile(
   deps: RecoveryDeps,
   options: SanitizedOptions,
 ): Promise<void> {
-  const { fileSystem, checksum, closeRecord, report } = deps
+  const { fileSystem, checksum, logBounds, report } = deps
   const { path, handle, endOffset: offset } = file
   if (options.recoveryMode === 'absolute-consistency') throw new RaftLogCorruptionError(path, offset, detail)
-  const mayBeTorn = isLast && !wasClosedAfter(closeRecord, file.queue, file)
+  const mayBeTorn = isLast && !reachesBeyond(logBounds, file.queue, file)
   const tail: DamagedTail = mayBeTorn
     ? await examineDamage(handle, offset, file.signature, checksum)
     : { wasSynced: true }
@@ -205,7 +206,7 @@ async function truncateFile(
     await copyFileRange(fileSystem, path, backupPath, 0, sizeBytes)
     await fileSystem.syncDirectory(file.directory)
     report({ kind: 'corruption', ...cut, backupPath })
-    await removeCloseRecord(fileSystem, options)
+    await removeLogBounds(fileSystem, options.directory)
   } else if (tail.dataEnd === offset) report({ kind: 'unused', ...cut, backupPath: undefined })
   else report({ kind: 'torn-tail', ...cut, backupPath: await backUpTornTail(fileSystem, file, tail.dataEnd) })
 
@@ -223,10 +224,6 @@ async function backUpTornTail(fileSystem: FileSystem, file: LogFile, dataEnd: nu
     if (error instanceof NoSpaceError) return undefined
     throw error
   }
-}
-
-function removeCloseRecord(fileSystem: FileSystem, { directory }: SanitizedOptions): Promise<void> {
-  return removeDurably(fileSystem, { path: closeRecordPath(directory), directory })
 }
 
 function lostDataError(path: string, offset: number | undefined, detail: string): RaftLogCorruptionError {

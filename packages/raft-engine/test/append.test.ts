@@ -65,3 +65,28 @@ describe('append', () => {
     await expect((await open(newDisk(1))).append(1, entries as never)).rejects.toThrow(InvalidArgumentError)
   })
 })
+
+it('by default, the log shares no bytes with its caller', async () => {
+  const log = await open(newDisk(1))
+  const buffer = Uint8Array.of(1)
+  const written = log.write([{ type: 'append', regionId: 1, firstIndex: 1, entries: [buffer] }], { sync: true })
+  buffer.fill(2)
+  await written
+  const read = await log.entry(1, 1)
+  read!.fill(3)
+  expect(await log.entries(1, 1, 2)).toEqual(one)
+})
+
+it('rejects a misspelt listener, and reads with invalid numbers', async () => {
+  const listeners = [{ onTruncate() {} }] as never
+  await expect(openRaftEngine({ fileSystem: newDisk(1), clock, listeners }, { directory: '/log' })).rejects.toThrow(
+    'onTruncate',
+  )
+  const log = await open(newDisk(1))
+  for (const read of [
+    () => log.lastIndex('1' as never),
+    () => log.entry(1, 1.5),
+    () => log.entries(1, 1, undefined as never),
+  ])
+    expect(read).toThrow(InvalidArgumentError)
+})

@@ -105,7 +105,7 @@ describe('a corrupt log', () => {
       const disk = newDisk(seed)
       const states = await writeLog(disk)
       const last = (await appendSeqs(disk)).at(-1)!
-      await disk.remove(`${directory}/CLOSED`)
+      await disk.remove(`${directory}/BOUNDS`)
       await disk.syncDirectory(directory)
       let cutAt = 0
       await edit(disk, fileName(last), (bytes) => {

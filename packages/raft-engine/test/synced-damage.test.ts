@@ -95,10 +95,19 @@ describe.each([
   })
 })
 
-it('a closed log whose last file is missing does not open', async () => {
-  const disk = await writeLog('close', 20, { targetFileSize: KiB(1) })
-  await disk.remove('/log/0000000000000003.raftlog')
-  await expect(open(disk)).rejects.toThrow(/the end of the log is missing/)
+it.each([
+  ['close', [3], 'end'],
+  ['close', [1], 'start'],
+  ['crash', [3], 'end'],
+  ['crash', [1], 'start'],
+  ['crash', [1, 2, 3], 'end'],
+] as const)('after a %s, a log without the files %j does not open until it is repaired', async (end, seqs, part) => {
+  const fileSystem = await writeLog(end, 20, { targetFileSize: KiB(1) })
+  for (const seq of seqs) await fileSystem.remove(`/log/000000000000000${seq}.raftlog`)
+  await expect(open(fileSystem)).rejects.toThrow(`the ${part} of the log is missing`)
+
+  await applyRepair({ fileSystem }, await planRepair({ fileSystem }, { paths }))
+  await open(fileSystem)
 })
 
 it('damage to the last rewritten batch is noticed after a crash', async () => {
@@ -155,7 +164,7 @@ it('none of 1,000 flipped bits in cleanly closed logs loses data silently', { ta
     await log.close()
     const names = (await original.list('/log'))
       .map(({ name }) => name)
-      .filter((name) => /(raftlog|rewrite|CLOSED)$/.test(name))
+      .filter((name) => /(raftlog|rewrite|BOUNDS)$/.test(name))
 
     for (let flip = 0; flip < 50; flip++) {
       const disk = original.cloneAfterPowerFailure()
@@ -170,6 +179,6 @@ it('none of 1,000 flipped bits in cleanly closed logs loses data silently', { ta
       else expect(found, `seed ${seed}, flip ${flip}`).toEqual(expected)
     }
   }
-  // The other flips hit obsolete entries, or the close record.
+  // The other flips hit obsolete entries, or the bounds file.
   expect(errorCount).toBeGreaterThan(300)
 })

@@ -181,13 +181,14 @@ describe('stratakv raft-engine repair', () => {
     const plan = run('repair', log)
     expect(plan.status).toBe(1)
     expect(plan.stdout).toMatch(
-      /at \d+: truncate \d+ bytes \(short: .*\)\n.*CLOSED: rename .*\n2 file\(s\) to modify; run again with --apply\n$/,
+      /at \d+: truncate \d+ bytes \(short: .*\)\n.*BOUNDS: rename .*\n2 file\(s\) to modify; run again with --apply\n$/,
     )
     expect(await contentsOf(log)).toEqual(before)
 
     const done = run('repair', log, '--apply')
     expect(done.status).toBe(0)
-    expect(done.stdout).toContain(`modified ${last}, original saved as ${last}.bak\ndone\n`)
+    expect(done.stdout).toContain(`modified ${last}, original saved as ${last}.bak\n`)
+    expect(done.stdout).toMatch(/BOUNDS.bak\ndone\n$/)
     expect((await readFile(`${last}.bak`)).length).toBe(bytes - 3)
     expect(run('check', log).status).toBe(0)
     const engine = await openLog(log, { recoveryMode: 'absolute-consistency' })

@@ -196,7 +196,10 @@ export class StoreMachine {
       },
       ...(tuning.diskBytes === undefined && {
         raftLog: ({ directory }) =>
-          openRaftEngine({ fileSystem, clock }, { directory, ...smallRaftLogOptions, ...tuning.raftLog }),
+          openRaftEngine(
+            { fileSystem, clock },
+            { directory, zeroCopy: true, ...smallRaftLogOptions, ...tuning.raftLog },
+          ),
         diskSpace: () => async () => ({
           capacityBytes: healthyDisk.availableBytes,
           availableBytes: disk.behavior.availableBytes,

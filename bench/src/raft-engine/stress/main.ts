@@ -84,7 +84,7 @@ async function runStress(directory: string, flags: StressFlags): Promise<void> {
   if (flags.reuseData !== true && (await containsLog(fileSystem, directory)))
     throw new Error(`${directory} already contains a log: use another directory, or pass --reuse-data to append to it`)
   await fileSystem.createDirectory(directory)
-  const engine = await openRaftEngine({ fileSystem, clock }, { directory, ...engineOptions })
+  const engine = await openRaftEngine({ fileSystem, clock }, { directory, zeroCopy: true, ...engineOptions })
   try {
     const random = flags.seed === undefined ? systemRandom() : seededRandom(getIntegerFlag(flags, 'seed'))
     const report = await stressRaftLog(

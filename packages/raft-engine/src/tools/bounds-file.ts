@@ -1,40 +1,36 @@
 import { parentDirectory } from '@stratakv/core/internal'
-import {
-  type CloseRecord,
-  closeRecordPath,
-  describeMissingEnd,
-  readCloseRecord,
-  wasClosedAfter,
-} from '../close-record.ts'
+import { describeMissingData, type LogBounds, logBoundsPath, readLogBounds } from '../log-bounds.ts'
 import type { LogFile } from './log-listing.ts'
 import type { LogToolContext } from './tool-deps.ts'
 
-/** A log's close record, compared with its files. */
-export interface LastClose {
+/** A log's bounds file, compared with its files. */
+export interface BoundsFile {
   readonly path: string
-  readonly record: CloseRecord
-  /** The queues that are shorter than recorded. */
-  readonly missingEnds: readonly { readonly path: string; readonly offset: number; readonly detail: string }[]
+  readonly record: LogBounds
+  /** Describes the recorded data that the files lack. */
+  readonly missing: string | undefined
 }
 
-export async function findLastClose(
+export async function findBoundsFile(
   { fs, checksum }: LogToolContext,
   paths: readonly string[],
   files: readonly LogFile[],
-): Promise<LastClose | undefined> {
+): Promise<BoundsFile | undefined> {
   for (const given of paths) {
     const isFile = (await fs.stat(given))?.kind === 'file'
     const directory = isFile ? parentDirectory(given) : given
-    const record = await readCloseRecord({ fileSystem: fs, checksum }, directory)
+    const record = await readLogBounds({ fileSystem: fs, checksum }, directory)
     if (record === undefined) continue
 
-    // Single files are not expected to reach the end of the log.
-    const missingEnds = (isFile ? [] : (['rewrite', 'append'] as const)).flatMap((queue) => {
-      const { path = directory, seq = 0, sizeBytes = 0 } = files.findLast((file) => file.queue === queue) ?? {}
-      if (!wasClosedAfter(record, queue, { seq, endOffset: sizeBytes })) return []
-      return [{ path, offset: sizeBytes, detail: describeMissingEnd(record, queue) }]
-    })
-    return { path: closeRecordPath(directory), record, missingEnds }
+    const extent = (queue: LogFile['queue']) => {
+      const own = files.filter((file) => file.queue === queue)
+      return { firstSeq: own[0]?.seq ?? 0, seq: own.at(-1)?.seq ?? 0, endOffset: own.at(-1)?.sizeBytes ?? 0 }
+    }
+    // Single files are not expected to be the whole log.
+    const missing = isFile
+      ? undefined
+      : describeMissingData(record, { append: extent('append'), rewrite: extent('rewrite') })
+    return { path: logBoundsPath(directory), record, missing }
   }
   return undefined
 }

@@ -1,10 +1,10 @@
 import type { LogIndex, RegionId } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
-import { wasClosedAfter } from '../close-record.ts'
 import type { LogQueue } from '../format/file-name.ts'
+import { reachesBeyond } from '../log-bounds.ts'
+import { type BoundsFile, findBoundsFile } from './bounds-file.ts'
 import { examineTail } from './file-tail.ts'
 import { ItemList } from './item-list.ts'
-import { findLastClose, type LastClose } from './last-close.ts'
 import { LogFileScan, type ScannedBatch, type ScanStop } from './log-file-scan.ts'
 import { type LogFile, listLog } from './log-listing.ts'
 import { RegionSpans } from './region-spans.ts'
@@ -21,7 +21,7 @@ import { ToolProgress } from './tool-progress.ts'
 /**
  * - `header`: the file header is corrupt.
  * - `batch`: a batch in the middle of the log is corrupt.
- * - `tail`: there are bytes after the last batch of a queue, or the queue is shorter than when it was closed.
+ * - `tail`: there are bytes after the last batch of a queue, or the queue is shorter than its recorded bounds.
  * - `entries`: the entries of a batch are corrupt.
  * - `skipped`: a file is not part of the log, because it precedes a sequence gap or its sequence number is duplicated.
  * - `hole`: a region's log has a gap in its entry indexes.
@@ -106,8 +106,8 @@ export async function checkLog(deps: LogToolDeps, options: LogToolOptions): Prom
   checkArgument('options', options, logToolOptionsCheck)
   const context = createToolContext(deps)
   const directory = await listLog(context.fs, options.paths)
-  const lastClose = await findLastClose(context, options.paths, directory.files)
-  const checker = new LogChecker(context, lastClose, new ToolProgress(options, directory.totalBytes))
+  const boundsFile = await findBoundsFile(context, options.paths, directory.files)
+  const checker = new LogChecker(context, boundsFile, new ToolProgress(options, directory.totalBytes))
   for (const file of directory.skipped) checker.reportSkipped(file)
   for (const [position, file] of directory.files.entries()) {
     await checker.checkFile(file, directory.files[position + 1]?.queue !== file.queue)
@@ -117,7 +117,7 @@ export async function checkLog(deps: LogToolDeps, options: LogToolOptions): Prom
 
 class LogChecker {
   readonly #deps: LogToolContext
-  readonly #lastClose: LastClose | undefined
+  readonly #boundsFile: BoundsFile | undefined
   readonly #progress: ToolProgress
   readonly #itemList = new ItemList()
   readonly #findings: LogFinding[] = []
@@ -126,8 +126,8 @@ class LogChecker {
   #batchCount = 0
   #entryCount = 0
 
-  constructor(deps: LogToolContext, lastClose: LastClose | undefined, progress: ToolProgress) {
-    this.#lastClose = lastClose
+  constructor(deps: LogToolContext, boundsFile: BoundsFile | undefined, progress: ToolProgress) {
+    this.#boundsFile = boundsFile
     this.#deps = deps
     this.#progress = progress
   }
@@ -163,8 +163,8 @@ class LogChecker {
   }
 
   report(fileCount: number, totalBytes: number): LogCheckReport {
-    for (const { path, offset, detail } of this.#lastClose?.missingEnds ?? [])
-      this.#addFinding('error', 'tail', path, offset, detail)
+    const bounds = this.#boundsFile
+    if (bounds?.missing !== undefined) this.#addFinding('error', 'tail', bounds.path, 0, bounds.missing)
     return {
       fileCount,
       totalBytes,
@@ -178,7 +178,7 @@ class LogChecker {
 
   /** True if damage at `offset`, which no valid batch follows, cannot be a write that a crash has torn. */
   #wasSynced({ file: { queue, seq } }: LogFileScan, offset: number, isLast: boolean): boolean {
-    return !isLast || wasClosedAfter(this.#lastClose?.record, queue, { seq, endOffset: offset })
+    return !isLast || reachesBeyond(this.#boundsFile?.record, queue, { seq, endOffset: offset })
   }
 
   #checkBatch(scan: LogFileScan, batch: ScannedBatch, isLast: boolean): void {

@@ -1,12 +1,12 @@
 import { RaftLogCorruptionError, type RegionId } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
-import { type CloseRecord, closeRecordBytes, wasClosedAfter } from '../close-record.ts'
 import { type FormatVersion, formatVersionCheck } from '../format/file-header.ts'
 import type { LogQueue } from '../format/file-name.ts'
+import { type LogBounds, logBoundsBytes, reachesBeyond } from '../log-bounds.ts'
+import { findBoundsFile } from './bounds-file.ts'
 import { type LogHole, logHoleCheck } from './check.ts'
 import { examineTail } from './file-tail.ts'
 import { ItemList, type LogItem } from './item-list.ts'
-import { findLastClose } from './last-close.ts'
 import { LogFileScan } from './log-file-scan.ts'
 import { type LogFile, listLog, logFileCheck } from './log-listing.ts'
 import { RegionSpans } from './region-spans.ts'
@@ -48,7 +48,7 @@ export interface RepairPlan {
   readonly files: readonly FileRepair[]
   /**
    * Files to move out of the log (renamed to `.bak`), because they precede a sequence gap or their sequence number is
-   * duplicated. The record of the last clean close is among them if it would not describe the repaired log.
+   * duplicated. The record of the log's bounds is among them if it would not describe the repaired log.
    */
   readonly quarantined: readonly Pick<LogFile, 'path' | 'sizeBytes'>[]
   /** Holes (gaps in entry indexes) that no rule covers. The plan can be applied only if this is empty. */
@@ -125,10 +125,10 @@ export async function planRepair(deps: LogToolDeps, options: RepairPlanOptions):
   for (const rule of rules) assertRepairRule(rule)
   const context = createToolContext(deps)
   const { files, skipped, totalBytes } = await listLog(context.fs, options.paths)
-  const lastClose = await findLastClose(context, options.paths, files)
+  const boundsFile = await findBoundsFile(context, options.paths, files)
   const planner = new RepairPlanner(
     context,
-    lastClose?.record,
+    boundsFile?.record,
     rules,
     options.onCorruption ?? 'cut',
     new ToolProgress(options, totalBytes),
@@ -138,16 +138,16 @@ export async function planRepair(deps: LogToolDeps, options: RepairPlanOptions):
   }
 
   const plan = planner.plan()
-  const isOutdated = lastClose !== undefined && (plan.files.length > 0 || lastClose.missingEnds.length > 0)
+  const isOutdated = boundsFile !== undefined && (plan.files.length > 0 || boundsFile.missing !== undefined)
   return {
     ...plan,
-    quarantined: isOutdated ? [...skipped, { path: lastClose.path, sizeBytes: closeRecordBytes }] : skipped,
+    quarantined: isOutdated ? [...skipped, { path: boundsFile.path, sizeBytes: logBoundsBytes }] : skipped,
   }
 }
 
 class RepairPlanner {
   readonly #deps: LogToolContext
-  readonly #closeRecord: CloseRecord | undefined
+  readonly #logBounds: LogBounds | undefined
   readonly #rules: readonly RepairRule[]
   readonly #onCorruption: 'cut' | 'skip'
   readonly #progress: ToolProgress
@@ -162,13 +162,13 @@ class RepairPlanner {
 
   constructor(
     deps: LogToolContext,
-    closeRecord: CloseRecord | undefined,
+    logBounds: LogBounds | undefined,
     rules: readonly RepairRule[],
     onCorruption: 'cut' | 'skip',
     progress: ToolProgress,
   ) {
     this.#deps = deps
-    this.#closeRecord = closeRecord
+    this.#logBounds = logBounds
     this.#rules = rules
     this.#onCorruption = onCorruption
     this.#progress = progress
@@ -235,7 +235,7 @@ class RepairPlanner {
         continue
       }
       const { queue, seq } = scan.file
-      const mayBeUnused = isLast && !wasClosedAfter(this.#closeRecord, queue, { seq, endOffset: stop.offset })
+      const mayBeUnused = isLast && !reachesBeyond(this.#logBounds, queue, { seq, endOffset: stop.offset })
       if (mayBeUnused && (tail.kind === 'zeros' || tail.kind === 'recycled')) return
       actions.push({ kind: 'cut', offset: stop.offset, lengthBytes: scan.sizeBytes - stop.offset, detail })
       return

@@ -107,6 +107,7 @@ export function raftEngineOptions(config: Config, directory: string, diskBytes: 
   const formatVersion = config['raft-engine.format-version']
   return {
     directory,
+    zeroCopy: true,
     recoveryMode: config['raft-engine.recovery-mode'],
     recoveryReadBlockSize: config['raft-engine.recovery-read-block-size'],
     recoveryThreads: config['raft-engine.recovery-threads'],

@@ -70,8 +70,8 @@ function formatRepair({ files, quarantined, unresolved }: RepairPlan, report: Re
       actions.map((action) => `${file.path} at ${action.offset}: ${formatAction(action)}`),
     ),
     ...quarantined.map(({ path }) =>
-      path.endsWith('/CLOSED')
-        ? `${path}: rename to .bak, because the log no longer ends where it was closed`
+      path.endsWith('/BOUNDS')
+        ? `${path}: rename to .bak, because it no longer describes the log`
         : `${path}: rename to .bak to exclude it from the log (a later file is missing, or its sequence number is duplicated)`,
     ),
     ...unresolved.map(formatHole),

@@ -243,7 +243,7 @@ export class MachineDirectory {
     )
     // Without a marker, this is a new machine, and the files in raft-engine.dir are not its own.
     if (this.#logPath !== '' && (await list(target)).includes(markerFileName)) {
-      const logFiles = (await list(this.#logPath)).filter((name) => /\.(raftlog|rewrite|torn)|^CLOSED/.test(name))
+      const logFiles = (await list(this.#logPath)).filter((name) => /\.(raftlog|rewrite|torn)|^BOUNDS/.test(name))
       await move(this.#logPath, logFiles, storeDirectory(this.#logPath, 1))
     }
     await renameWithRetry(target, storeDirectory(this.path, 1))
