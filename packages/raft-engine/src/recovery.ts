@@ -175,6 +175,8 @@ async function recoverFile(
     // After a process crash, the last writes may exist only in the page cache. Sync them, because callers treat all
     // recovered data as durable.
     if (isLast || corruption !== undefined) await handle.sync('all')
+    // The same holds for the file's name, which the bounds are about to record.
+    if (isLast) await deps.fileSystem.syncDirectory(directory)
     return file
   } catch (error) {
     await handle.close()

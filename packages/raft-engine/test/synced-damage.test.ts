@@ -2,6 +2,7 @@ import { KiB, RaftLogCorruptionError, randomBelow, seededRandom } from '@stratak
 import { describeRaftLog } from '@stratakv/core/internal/compliance'
 import type { MemoryDisk } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
+import { encodeFileHeader } from '../src/format/file-header.ts'
 import { type LogTruncation, openRaftEngine, type RaftEngineOptions } from '../src/index.ts'
 import { applyRepair, checkLog, planRepair } from '../src/tools/index.ts'
 import { anyOptions, clock, LogWorkload, newDisk } from './crash/log-workload.ts'
@@ -108,6 +109,18 @@ it.each([
 
   await applyRepair({ fileSystem }, await planRepair({ fileSystem }, { paths }))
   await open(fileSystem)
+})
+
+it('a file that a crashed process has created survives a power failure after the next open', async () => {
+  const disk = await writeLog('close', 20, { spillDirectory: '/spill' })
+  const file = await disk.open('/spill/0000000000000002.raftlog', 'create-new')
+  await file.writeAt([encodeFileHeader(2)], 0, 'all')
+  await (await open(disk, { spillDirectory: '/spill' })).log.append(1, [entry(21)])
+
+  for (let seed = 1; seed <= 10; seed++) {
+    const { log } = await open(disk.cloneAfterPowerFailure(seededRandom(seed)), { spillDirectory: '/spill' })
+    expect(log.lastIndex(1)).toBe(21)
+  }
 })
 
 it('damage to the last rewritten batch is noticed after a crash', async () => {
