@@ -23,8 +23,8 @@ export interface KeyLocksOptions {
 /** The owner of the locks that one call of {@link KeyLocks.transaction} takes. */
 export interface LockTransaction {
   /**
-   * Runs `section` once this transaction holds all of `keys`, and resolves to its result. Code in a section thus never runs
-   * without its locks, even if an `await` is missing. The locks are kept until the transaction ends, and sections may nest.
+   * Runs `section` once this transaction holds all of `keys`, and resolves to its result. A section must return or await the
+   * work that it starts. The locks are kept until the transaction ends, and sections may nest.
    *
    * The keys are locked in sorted order, so transactions that make only one call never deadlock.
    *
@@ -103,14 +103,15 @@ export class KeyLocks {
    * started have then finished, and the others never run.
    */
   async transaction<T>(work: (txn: LockTransaction) => T | PromiseLike<T>, ...unexpected: never[]): Promise<T> {
-    if (unexpected.length > 0) throw new InvalidArgumentError('options', 'must be passed to the constructor')
+    rejectOptions(unexpected)
     checkArgument('work', work, is.function)
     const owner: Owner = { startTs: ++this.#lastStartTs, held: [], wait: undefined, failure: undefined }
     const sections = new Set<Promise<unknown>>()
     let pendingCount = 0
     let previous: Promise<unknown> = Promise.resolve()
 
-    const lock: LockTransaction['lock'] = async (keys, section) => {
+    const lock: LockTransaction['lock'] = async (keys, section, ...rest: never[]) => {
+      rejectOptions(rest)
       const list = typeof keys === 'string' ? [keys] : keys
       checkArgument('keys', list, keysCheck)
       checkArgument('section', section, is.function)
@@ -186,6 +187,10 @@ export class KeyLocks {
     next.held.push(lock)
     next.wait!.end()
   }
+}
+
+function rejectOptions(extraArguments: readonly never[]): void {
+  if (extraArguments.length > 0) throw new InvalidArgumentError('options', 'must be passed to the constructor')
 }
 
 /** If the new wait of `owner` has closed a cycle, fails the youngest transaction in it. There was no cycle before. */
