@@ -15,7 +15,7 @@ export class RaftError extends CodedError<
   | 'RAFT_READY_IGNORED'
   /** The stored state belongs to another node or group, or its snapshot is too old for a follower. */
   | 'RAFT_STORAGE_MISMATCH'
-  /** A replica's initial state, commands or results differ from the leader's. It has stopped. */
+  /** A warning: a replica's state, commands or results differ from the leader's. */
   | 'RAFT_DIVERGED'
   /** The command was not applied and never will be, because this replica is not the leader. Send it to the leader. */
   | 'RAFT_NOT_LEADER'

@@ -141,6 +141,7 @@ it('commands and reads are linearizable under power failures and partitions', { 
     await cluster.clock.advance(10_000)
     const [final, ...others] = await cluster.clock.settle(Promise.all(voters.map((id) => cluster.read(id))), 5000)
     expect([cluster.errors, others]).toEqual([[], [final, final]])
+    expect(cluster.warnings).not.toContainEqual(expect.objectContaining({ code: 'RAFT_DIVERGED' }))
     expect(new Set(final).size).toBe(final!.length)
     expect([...positions].filter(([command, position]) => final![position] !== command)).toEqual([])
     expect(rejected.filter((command) => final!.includes(command))).toEqual([])
@@ -172,13 +173,36 @@ async function runningCluster(seed = 1) {
   return { cluster, leader: cluster.members.get(leaderId)!.replica, followerId: (leaderId % 3) + 1 }
 }
 
-it('a follower whose results differ stops before it serves a read', async () => {
+it.each([
+  ['results', (machine: History) => machine.commands.push('written directly')],
+  ['state', (machine: History) => machine.commands.fill('overwritten')],
+])('a follower warns before it serves a read if it differs in its %s', async (_name, tamper) => {
   const { cluster, leader, followerId } = await runningCluster()
-  cluster.members.get(followerId)!.machine.commands.push('written directly')
+  await cluster.clock.settle(
+    leader.propose(text('a')).then(() => cluster.read(followerId)),
+    5000,
+  )
+  tamper(cluster.members.get(followerId)!.machine)
+  for (const command of 'bcde') await cluster.clock.settle(leader.propose(text(command)), 5000)
+  await cluster.clock.settle(cluster.read(followerId), 5000)
+  expect(cluster.warnings).toMatchObject([{ code: 'RAFT_DIVERGED' }])
+})
+
+it('a replica that has lost its directory does not elect one that lacks an acknowledged command', async () => {
+  const { cluster, leader, followerId } = await runningCluster()
+  const leaderId = leader.leader!
+  cluster.isolated = followerId
   await cluster.clock.settle(leader.propose(text('a')), 5000)
-  await expect(cluster.clock.settle(cluster.read(followerId), 5000)).rejects.toMatchObject({
-    cause: { code: 'RAFT_DIVERGED' },
-  })
+  await leader.close()
+  await cluster.clock.advance(5000)
+  await cluster.start((followerId % 3) + 1, createMemoryDisk({ random: seededRandom(1) }))
+  cluster.isolated = 0
+  await expect(cluster.clock.settle(cluster.read(followerId), 6000)).rejects.toHaveProperty('code', 'RAFT_TIMEOUT')
+  expect(cluster.warnings).toMatchObject([{ code: 'RAFT_LOG_REGRESSED' }])
+
+  await cluster.start(leaderId)
+  await cluster.clock.advance(5000)
+  expect(await cluster.clock.settle(cluster.read(followerId), 5000)).toEqual(['a'])
 })
 
 it('a replica on the directory of another group with the same voters is rejected', async () => {
@@ -271,6 +295,16 @@ describe('a mistake', () => {
     await expect(replica.read(() => {})).rejects.toThrow(ClosedError)
     expect(errors).toEqual([expect.any(InvalidArgumentError)])
     clock.assertIdle()
+  })
+
+  it('in apply of a stored command fails the start', async () => {
+    const log = createMemoryRaftLog()
+    const { replica } = await start({ log })
+    await replica.propose(text('a'))
+    await replica.close()
+    await expect(start({ log, machine: Object.assign(new History(), { apply: async () => {} }) })).rejects.toThrow(
+      'promise',
+    )
   })
 
   it('in snapshot causes a warning', async () => {

@@ -1,6 +1,6 @@
 import { assert } from '@stratakv/core/internal'
 import type { ConfChange } from '../conf-change.ts'
-import type { ConfState } from '../conf-state.ts'
+import type { ConfState, NodeId } from '../conf-state.ts'
 import { entriesBytes } from '../entry-bytes.ts'
 import { readyIgnoredError } from '../errors.ts'
 import type { HardState, Message } from '../message.ts'
@@ -61,14 +61,17 @@ export class SyncNode extends RawNode {
     return this.#tracker.hasReady
   }
 
-  /** Call `advance` before the next `ready`. @throws RAFT_STORAGE_MISMATCH if a new member needs a newer snapshot */
+  /**
+   * Call `advance` before the next `ready`.
+   * @throws RAFT_STORAGE_MISMATCH if a new member needs a newer snapshot. Take one, and call `ready` again.
+   */
   ready(): Ready {
     assert(this.#stepsOnAdvance === undefined, 'advance() must be called before the next ready()')
     const { core } = this.raft
+    this.#rejectOutdatedSnapshot()
     const changes = this.#tracker.take()
     const messagesAfterAppend = takeMessagesAfterAppend(core)
     const messages = [...takeMessages(core), ...messagesAfterAppend.filter(({ to }) => to !== core.id)]
-    for (const message of messages) checkSnapshotReceiver(message)
     this.#stepsOnAdvance = messagesAfterAppend.filter(({ to }) => to === core.id)
     const { unstable } = core.log
     if (unstable.hasEntries || changes.snapshot !== undefined) {
@@ -88,6 +91,19 @@ export class SyncNode extends RawNode {
     this.#confChangeCount = committedEntries.filter(({ type }) => type !== 'normal').length
     this.#tracker.accept(changes, entriesBytes(committedEntries))
     return { ...changes, messages }
+  }
+
+  /** A node ignores a snapshot that does not name it, and would never catch up. */
+  #rejectOutdatedSnapshot(): void {
+    const { messages } = this.raft.core
+    const at = messages.findIndex(({ to, snapshot }) => snapshot !== undefined && !isMember(snapshot.confState, to))
+    if (at < 0) return
+    const { to } = messages.splice(at, 1)[0]!
+    this.reportSnapshot(to, false)
+    throw new RaftError(
+      'RAFT_STORAGE_MISMATCH',
+      `the stored snapshot is from before node ${to} was added: take a snapshot after each membership change`,
+    )
   }
 
   override applyConfChange(change: ConfChange): ConfState {
@@ -116,13 +132,6 @@ export class SyncNode extends RawNode {
   }
 }
 
-/** The receiver would ignore such a snapshot, and never catch up. */
-function checkSnapshotReceiver({ to, snapshot }: Message): void {
-  if (snapshot === undefined) return
-  const { voters, learners, votersOutgoing } = snapshot.confState
-  if (![...voters, ...learners, ...votersOutgoing].includes(to))
-    throw new RaftError(
-      'RAFT_STORAGE_MISMATCH',
-      `the stored snapshot is from before node ${to} was added: take a snapshot after each membership change`,
-    )
+function isMember({ voters, learners, votersOutgoing }: ConfState, id: NodeId): boolean {
+  return [...voters, ...learners, ...votersOutgoing].includes(id)
 }

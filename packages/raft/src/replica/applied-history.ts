@@ -1,7 +1,6 @@
 import { concatBytes, type LogIndex } from '@stratakv/core'
 import type { Entry } from '../entry.ts'
 import type { Snapshot } from '../message.ts'
-import { RaftError } from '../raft-error.ts'
 
 /** What a replica has applied. Every message carries its sender's. */
 export interface Fingerprint {
@@ -15,14 +14,18 @@ export interface Fingerprint {
 const headerBytes = 8
 /** Further digests of the leader are dropped until this replica has caught up. */
 const maxExpectedCount = 1024
+/** The whole state is digested at multiples of this index, and at the powers of two below it. */
+const stateInterval = 16_384
 
 /**
- * A running digest of the initial state, the commands and their primitive results. Raft compares only indexes and terms,
- * so it cannot notice a log from elsewhere, or a state machine that is not deterministic.
+ * A running digest of the commands, their primitive results and, at fixed indexes, the state. Raft compares only indexes
+ * and terms, so it cannot notice a log from elsewhere, or a state machine that is not deterministic.
  */
 export class AppliedHistory implements Fingerprint {
   groupId = 0
   index: LogIndex = 0
+  /** The first entry at which a leader's digest was found to differ. */
+  divergedAt: LogIndex | undefined
   /** Of the latest entries, up to `index`. */
   #digests: number[] = []
   /** The leader's digests of entries that this replica has yet to apply. */
@@ -53,11 +56,12 @@ export class AppliedHistory implements Fingerprint {
     return withHeader(this.groupId, this.digest, state)
   }
 
-  /** @throws RAFT_DIVERGED */
-  add({ index, term, data, context }: Entry, result: unknown): void {
+  add({ index, term, data, context }: Entry, result: unknown, encodeState: () => Uint8Array): void {
     if (context.length > 0) this.groupId ||= Number(new TextDecoder().decode(context))
     const summary = `${term} ${Object(result) === result ? '' : String(result)}`
-    this.#digests.push(fnv1a(fnv1a(this.digest, data), new TextEncoder().encode(summary)))
+    const next = fnv1a(fnv1a(this.digest, data), new TextEncoder().encode(summary))
+    const hasState = index % stateInterval === 0 || stateInterval % index === 0
+    this.#digests.push(hasState ? fnv1a(next, encodeState()) : next)
     this.index = index
 
     const digest = this.#expected.get(index)
@@ -65,15 +69,11 @@ export class AppliedHistory implements Fingerprint {
     if (digest !== undefined) this.compare({ index, digest })
   }
 
-  /** Compares with the leader, now or when its entry is applied. @throws RAFT_DIVERGED */
+  /** Compares with the leader, now or when its entry is applied. */
   compare({ index, digest }: Omit<Fingerprint, 'groupId'>): void {
     if (index > this.index) {
       if (this.#expected.size < maxExpectedCount) this.#expected.set(index, digest)
-    } else if ((this.#digests.at(index - this.index - 1) ?? digest) !== digest)
-      throw new RaftError(
-        'RAFT_DIVERGED',
-        `this replica differs from the leader at entry ${index}: their initial states differ, apply is not deterministic, a snapshot omits some state, or a replica has lost its directory`,
-      )
+    } else if ((this.#digests.at(index - this.index - 1) ?? digest) !== digest) this.divergedAt ??= index
   }
 }
 

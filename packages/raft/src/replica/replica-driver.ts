@@ -25,7 +25,6 @@ import { expireCalls, type PendingCall, PendingReads } from './pending-reads.ts'
 import type { Replica, ReplicaDeps, ReplicaOptions } from './replica.ts'
 
 const electionTicks = 10
-const leaderMessageTypes = new Set<Message['type']>(['append', 'heartbeat', 'read-index-response'])
 const watchTicks = 50
 /** As in TiKV. */
 const purgeIntervalMs = 10_000
@@ -63,6 +62,8 @@ export class ReplicaDriver<Result> implements Replica<Result> {
   #timer: Timer
   #polling: Promise<void> | undefined
   #purging: Promise<void> | undefined
+  readonly #warnedCodes = new Set<RaftError['code']>()
+  #hasReplayed = false
   #isStopped = false
   #stopCause: unknown
 
@@ -90,6 +91,8 @@ export class ReplicaDriver<Result> implements Replica<Result> {
   async replay(): Promise<void> {
     this.#schedulePoll()
     await this.#polling
+    if (this.#isStopped) throw this.#stopCause
+    this.#hasReplayed = true
   }
 
   get leader(): NodeId | undefined {
@@ -120,10 +123,24 @@ export class ReplicaDriver<Result> implements Replica<Result> {
         `the logs of replicas ${message.from} and ${this.#options.id} are from different groups`,
       )
 
+    // A replica that has lost its log looks like one that has never started. Its vote could elect a leader that lacks
+    // acknowledged commands.
+    if (
+      (message.type === 'pre-vote' || message.type === 'vote') &&
+      sender.groupId !== 0 &&
+      this.#node.lastIndex === 1
+    ) {
+      this.#warnOnce(
+        'RAFT_LOG_REGRESSED',
+        'this replica has an empty log, so it does not vote until a leader has filled it',
+      )
+      return
+    }
+
     try {
-      if (leaderMessageTypes.has(message.type)) this.#applied.compare(sender)
-      this.#followers.onMessage(message.from)
       this.#node.step(message)
+      this.#followers.onMessage(message.from)
+      if (message.from === this.#node.leader) this.#applied.compare(sender)
     } catch (error) {
       if (error instanceof RaftError && error.code === 'RAFT_INVALID_MESSAGE') throw error
       this.#fail(error)
@@ -232,6 +249,7 @@ export class ReplicaDriver<Result> implements Replica<Result> {
     for (const message of ready.messages) void this.#send(message)
     if (ready.snapshot !== undefined) this.#restore(ready.snapshot)
     for (const entry of ready.committedEntries) this.#apply(entry)
+    this.#reportDivergence()
     for (const state of ready.readStates) this.#reads.confirm(state)
     this.#reads.onApplied(this.#applied.index)
     this.#node.advance()
@@ -271,7 +289,7 @@ export class ReplicaDriver<Result> implements Replica<Result> {
     const { index, term, data } = entry
     // Each leader begins its term with an empty entry.
     const result = data.length > 0 ? this.#deps.machine.apply(data) : undefined
-    this.#applied.add(entry, result)
+    this.#applied.add(entry, result, this.#deps.machine.snapshot)
     this.#bytesSinceSnapshot += data.length
 
     const call = this.#takeProposed(index)
@@ -317,6 +335,22 @@ export class ReplicaDriver<Result> implements Replica<Result> {
     )
   }
 
+  /** Stopping would not help, because the leader may be the one that is wrong. */
+  #reportDivergence(): void {
+    const { divergedAt } = this.#applied
+    if (divergedAt === undefined) return
+    this.#warnOnce(
+      'RAFT_DIVERGED',
+      `this replica and the leader differ at entry ${divergedAt}, and either may be wrong: their initial states or their code differ, apply is not deterministic, or a snapshot omits some state`,
+    )
+  }
+
+  #warnOnce(code: RaftError['code'], text: string): void {
+    if (this.#warnedCodes.has(code)) return
+    this.#warnedCodes.add(code)
+    this.#deps.onWarning(new RaftError(code, text))
+  }
+
   #closedError(): ClosedError {
     return Object.assign(new ClosedError('the replica'), { cause: this.#stopCause })
   }
@@ -324,7 +358,7 @@ export class ReplicaDriver<Result> implements Replica<Result> {
   #fail(error: unknown): void {
     if (this.#isStopped) return
     this.#stop(error)
-    this.#deps.onError(error)
+    if (this.#hasReplayed) this.#deps.onError(error)
   }
 
   #stop(cause: unknown): void {

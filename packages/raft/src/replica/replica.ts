@@ -9,8 +9,6 @@ export interface StateMachine<Result> {
   /**
    * Executes a command. Every replica does so in the same order, and again after a restart. So the effect may depend only
    * on the state and the command: not on the time, on random numbers or on I/O. Reject a command through the result.
-   *
-   * Results that are not objects are compared with the leader's. A replica whose results differ stops.
    */
   apply(command: Uint8Array): Result
   /** Encodes the whole state. */
@@ -34,11 +32,12 @@ export interface ReplicaDeps<Result> {
    * authenticate messages.
    */
   readonly send: (to: NodeId, message: Uint8Array<ArrayBuffer>) => unknown
-  /** Called once if the replica stops by itself: its log or state machine has thrown, it has lost stored data, or it has diverged. */
+  /** Called once if the replica stops by itself: its log or state machine has thrown, or it has lost stored data. */
   readonly onError: (error: unknown) => void
   /**
    * Called on the leader, every 50 heartbeat intervals, for each follower that is unreachable or cannot catch up. Also
-   * called if the first snapshot shows no effect of any command.
+   * called once if this replica differs from the leader (`RAFT_DIVERGED`), if it withholds its vote because its log is
+   * empty, or if the first snapshot shows no effect of any command.
    */
   readonly onWarning: (warning: Error) => void
   /** Default: the system's. */

@@ -207,14 +207,20 @@ class SyncDriver implements Driver {
 
   takeReady(): void {
     const host = this.#host
-    const ready = this.node.ready()
+    let ready: Ready
+    try {
+      ready = this.node.ready()
+    } catch (error) {
+      if (!(error instanceof RaftError && error.code === 'RAFT_STORAGE_MISMATCH')) throw error
+      host.store()
+      return
+    }
     const write = host.recordReady(ready)
     host.disk.write(write)
     if (ready.mustSync || ready.snapshot !== undefined) host.disk.sync()
     host.installed(write)
     host.send(ready.messages)
     host.apply(ready.committedEntries)
-    if (ready.committedEntries.some(({ type }) => type !== 'normal')) host.store()
     this.node.advance()
   }
 
