@@ -28,7 +28,7 @@ it('the guides list every part and interceptor', () => {
     const [body] = new RegExp(`^export interface ${type} [^]*?^\\}`, 'm').exec(read('packages/server/src', file))!
     return [...body.matchAll(/^ {2}readonly (\w+)\?:/gm)].map(([, name]) => name)
   }
-  const names = [...members('parts/parts.ts', 'Parts'), ...members('modules/module.ts', 'Interceptors')]
+  const names = [...members('parts/parts.ts', 'Parts'), ...members('contracts/module.ts', 'Interceptors')]
   expect(names).toEqual(expect.arrayContaining(['engine', 'command']))
   for (const name of names) expect(guide).toMatch(new RegExp(`^\\| [^|]*\`${name}\``, 'm'))
 })

@@ -17,7 +17,7 @@ async function releasePatch(name: string) {
     'tools/*.mjs',
     'scripts',
     '*package-lock.json',
-    '*/node/version.ts',
+    '*/runtime/version.ts',
   ]
   const files = execFileSync('git', ['ls-files', '-co', '--exclude-standard', ...patterns], {
     cwd: root,

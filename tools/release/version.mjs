@@ -44,7 +44,7 @@ async function addCommandChangeset() {
 
 async function updateProductVersion() {
   const server = join(root, 'packages', 'server')
-  const path = join(server, 'src', 'node', 'version.ts')
+  const path = join(server, 'src', 'runtime', 'version.ts')
   const { version } = await read(server)
   await writeFile(path, (await readFile(path, 'utf8')).replace(/(?<=productVersion: string = ')[^']+/, version))
 }

@@ -21,6 +21,7 @@ export { DiskHangError, InvalidArgumentError } from '@stratakv/core'
 export { GrpcSetupError, SecurityFilesError } from '@stratakv/grpc'
 export { MemberError } from '@stratakv/pd-server'
 export { RaftstoreError, StoreRemovedError } from '@stratakv/raftstore'
+export { CompositionError } from './config/composition-error.ts'
 export { ConfigError } from './config/config-error.ts'
 export type { CheckedConfig, ConfigSchema, KeyDescription, UnknownKey } from './config/config-schema.ts'
 export { ConfigValueError, ConfigValuesError } from './config/errors.ts'
@@ -30,10 +31,6 @@ export type { ConfigKey, ConfigKeys, ConfigValues } from './config/key-types.ts'
 export * as keyTypes from './config/key-types.ts'
 export type { Config, ConfigInput, IoBackend } from './config/keys.ts'
 export type { LiveConfig } from './config/live-config.ts'
-export { DataDirectoryError } from './data-directory/data-directory-error.ts'
-export { DataDirectoryInUseError } from './data-directory/errors.ts'
-export type { HttpPort } from './http/port-access.ts'
-export { cdc } from './modules/cdc.ts'
 export type {
   CommandCall,
   CommandHandler,
@@ -44,10 +41,8 @@ export type {
   CustomCommandHandler,
   OptionalCommandName,
   OptionalCommands,
-} from './modules/commands.ts'
-export { configSchema, defaultModules } from './modules/default-modules.ts'
-export { drainWatcher } from './modules/drain-watcher.ts'
-export { gc } from './modules/gc.ts'
+} from './contracts/commands.ts'
+export type { DataChange, KeyWrite, RangeDeletion } from './contracts/data-changes.ts'
 export {
   type ClusterAuth,
   type DestroyRange,
@@ -61,15 +56,20 @@ export {
   type SafeTsLookup,
   type StoreStatsSource,
   type WatchLookup,
-} from './modules/module.ts'
+} from './contracts/module.ts'
+export type { EmbeddedClientApi, RangeScanOptions, Store } from './contracts/store.ts'
+export { DataDirectoryError } from './data-directory/data-directory-error.ts'
+export { DataDirectoryInUseError } from './data-directory/errors.ts'
+export type { HttpPort } from './http/port-access.ts'
+export { cdc } from './modules/cdc.ts'
+export { configSchema, defaultModules } from './modules/default-modules.ts'
+export { drainWatcher } from './modules/drain-watcher.ts'
+export { gc } from './modules/gc.ts'
 export { resolvedTs } from './modules/resolved-ts.ts'
 export type { Endpoints } from './node/assemble-node.ts'
-export { CompositionError } from './node/errors.ts'
-export type { Implementation } from './node/implementations.ts'
-export type { NodeOptions } from './node/runtime.ts'
+export { PlacementDriverNode, type PlacementDriverNodeOptions } from './node/placement-driver-node.ts'
 export { StorageNode, type StorageNodeOptions } from './node/storage-node.ts'
-export { productVersion } from './node/version.ts'
+export type { Implementation } from './parts/implementations.ts'
 export type { BaseContext, DirectoryContext, EventLoop, PartFactory, Parts } from './parts/parts.ts'
-export { PlacementDriverNode, type PlacementDriverNodeOptions } from './pd/placement-driver-node.ts'
-export type { DataChange, KeyWrite, RangeDeletion } from './store/data-changes.ts'
-export type { EmbeddedClientApi, RangeScanOptions, Store } from './store/store.ts'
+export type { NodeOptions } from './runtime/runtime.ts'
+export { productVersion } from './runtime/version.ts'

@@ -16,6 +16,7 @@ export { memoryBudgets } from './config/memory-budgets.ts'
 export { formatDuration, formatSize, parseDuration, parseSize } from './config/quantities.ts'
 export { raftStoreOptions } from './config/raft-options.ts'
 export { clientTlsOptions, firstExpiryMs } from './config/security.ts'
+export { type InternalStore, internalsOf } from './contracts/internal-store.ts'
 export {
   customEngineDirectory,
   customLogDirectory,
@@ -46,10 +47,9 @@ export {
   readMarker,
   writeMarker,
 } from './data-directory/marker.ts'
-export { lazyImports } from './node/lazy-imports.ts'
-export { redactKeys } from './node/log-redaction.ts'
+export { embeddedPdOf } from './node/placement-driver-node.ts'
 export { findRocksdbFailure, selectEngine } from './parts/default-engine.ts'
+export { lazyImports } from './parts/lazy-imports.ts'
 export { openNodeFileSystem } from './parts/node-file-system.ts'
 export { openRaftLogAt, type RaftLogDeps } from './parts/open-raft-log.ts'
-export { embeddedPdOf } from './pd/placement-driver-node.ts'
-export { type InternalStore, internalsOf } from './store/internal-store.ts'
+export { redactKeys } from './runtime/log-redaction.ts'

@@ -3,12 +3,12 @@ import { assert } from '@stratakv/core/internal'
 import { parseTarget } from '@stratakv/grpc/http-listener'
 import type { FuzzTarget } from '@stratakv/testkit/internal'
 import { parseAddress } from '../src/config/addresses.ts'
+import { CompositionError } from '../src/config/composition-error.ts'
 import { ConfigError } from '../src/config/config-error.ts'
 import { type CheckedConfig, readToml } from '../src/config/config-schema.ts'
 import { ConfigValueError, ConfigValuesError } from '../src/config/errors.ts'
 import { formatDuration, formatSize, parseDuration, parseSize } from '../src/config/quantities.ts'
 import { configSchema } from '../src/modules/default-modules.ts'
-import { CompositionError } from '../src/node/errors.ts'
 
 const schema = configSchema()
 const bytes = (text: string) => new TextEncoder().encode(text)

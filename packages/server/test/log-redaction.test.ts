@@ -3,7 +3,7 @@ import { malformedRawDataError } from '@stratakv/core/internal'
 import { DefaultNotFoundError, MvccCorruptionError, TxnLockNotFoundError } from '@stratakv/mvcc'
 import { defineModule, StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
-import { redactKeys } from '../src/node/log-redaction.ts'
+import { redactKeys } from '../src/runtime/log-redaction.ts'
 
 it.each([[0x61], [0x12, 0x34, 0x56], [0xab, 0xcd, 0x01]])('redacts a key that begins with %i in errors', (...bytes) => {
   const errorsWith = (key: Uint8Array) =>

@@ -1,6 +1,6 @@
 import { type LogFields, silentLogger } from '@stratakv/core'
 import { expect, it } from 'vitest'
-import { samplingLogger } from '../src/node/log-sampling.ts'
+import { samplingLogger } from '../src/runtime/log-sampling.ts'
 
 it('logs a warning 100 times a minute, and then reports how many it has dropped', () => {
   let now = 0

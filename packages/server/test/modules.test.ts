@@ -32,7 +32,7 @@ import { flushPromises, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { pdRoutes } from '../../pd-server/src/service/http.ts'
 import { readToml } from '../src/config/config-schema.ts'
-import { shadowsPdApi } from '../src/pd/reserved-paths.ts'
+import { shadowsPdApi } from '../src/http/reserved-paths.ts'
 import {
   blames,
   failedOpen,

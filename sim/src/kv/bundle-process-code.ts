@@ -10,7 +10,7 @@ const perProcessSources = [
   'server/src/modules/gc.ts',
   // These two start the gRPC server.
   'server/src/node/assemble-node.ts',
-  'server/src/node/ports.ts',
+  'server/src/runtime/ports.ts',
 ]
 
 /**

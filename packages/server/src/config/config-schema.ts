@@ -1,6 +1,6 @@
 import { checkArgument, is } from '@stratakv/core/internal'
 import { loadLevenshtein, loadToml } from '../../commonjs.cjs'
-import { CompositionError } from '../node/errors.ts'
+import { CompositionError } from './composition-error.ts'
 import { ConfigValueError, ConfigValuesError, configFileError } from './errors.ts'
 import type { ConfigKey, ConfigKeys } from './key-types.ts'
 import { type Config, type ConfigInput, configKeys } from './keys.ts'

@@ -1,7 +1,7 @@
 import { checkArgument, is } from '@stratakv/core/internal'
+import { CompositionError } from '../config/composition-error.ts'
+import type { Module } from '../contracts/module.ts'
 import { defaultModules } from '../modules/default-modules.ts'
-import type { Module } from '../modules/module.ts'
-import { CompositionError } from '../node/errors.ts'
 import { type Parts, partsCheck } from '../parts/parts.ts'
 
 /** What an opener wants the node of a database to be made of. */

@@ -1,8 +1,8 @@
 import { chmodSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { composeTimestamp, type Timestamp } from '@stratakv/core'
+import type { InternalStore } from '../contracts/internal-store.ts'
 import { socketFileName } from '../data-directory/data-directory.ts'
-import type { InternalStore } from '../store/internal-store.ts'
 
 /*
  * The time of a database is that of its PD, and never goes back. An owner that writes moves it to its wall clock. Under

@@ -2,9 +2,9 @@ import { emptyBytes, type Instant, MiB, physicalMs, type Timer } from '@stratakv
 import { errorMessage, fromHex, toHex } from '@stratakv/core/internal'
 import type { GcCoordinator, GcWorker } from '@stratakv/storage'
 import { configKeys } from '../config/keys.ts'
+import type { EmbeddedState, InternalStore } from '../contracts/internal-store.ts'
+import type { ModuleContext } from '../contracts/module.ts'
 import type { gcKeys } from '../modules/gc-keys.ts'
-import type { ModuleContext } from '../modules/module.ts'
-import type { EmbeddedState, InternalStore } from '../store/internal-store.ts'
 
 const tickMs = 250
 /** The Raft log of earlier processes is reclaimed in this many ticks: it is compacted first, and then purged. */

@@ -12,7 +12,7 @@ import {
 import { assert, inBackground } from '@stratakv/core/internal'
 import { encodeKeys, MvccError } from '@stratakv/mvcc'
 import { prewriteCommand } from '@stratakv/storage'
-import type { InternalStore } from '../store/internal-store.ts'
+import type { InternalStore } from '../contracts/internal-store.ts'
 
 /** As for a request. After it, the client retries and finally reports that the outcome is undetermined. */
 const timeoutMs = 30_000

@@ -2,9 +2,9 @@ import { firstKeyFrom } from '@stratakv/client/internal'
 import { destroyedRangeReader } from '@stratakv/storage'
 import type { CdcService } from '@stratakv/tikv-service/change-data'
 import { duration, integer, size } from '../config/key-types.ts'
-import { lazyImports } from '../node/lazy-imports.ts'
-import { internalsOf } from '../store/internal-store.ts'
-import { defineModule, type Module } from './module.ts'
+import { internalsOf } from '../contracts/internal-store.ts'
+import { defineModule, type Module } from '../contracts/module.ts'
+import { lazyImports } from '../parts/lazy-imports.ts'
 import type { ResolvedTs } from './resolved-ts.ts'
 
 const cdcKeys = {

@@ -11,7 +11,7 @@ import {
 import { checkArgument, formatRejection, is, isError, parseRejection } from '@stratakv/core/internal'
 import { type CommandName, readCommandNames, tikvMethods } from '@stratakv/proto'
 import type { AnyCommand } from '@stratakv/tikv-service'
-import type { CommandCall } from './commands.ts'
+import type { CommandCall } from '../contracts/commands.ts'
 
 /** Clients take these for a definite failure, so they must not end a stream on which other commands are in flight. */
 const definiteStatuses: ReadonlySet<RpcStatusCode> = new Set([

@@ -1,5 +1,5 @@
 import { type Clock, ClosedError, type CustomCommand } from '@stratakv/core'
-import type { CustomCommandHandler } from './commands.ts'
+import type { CustomCommandHandler } from '../contracts/commands.ts'
 
 export interface BoundCommand {
   readonly command: CustomCommand

@@ -1,8 +1,8 @@
 import { ConfigSchema } from '../config/config-schema.ts'
+import type { Module } from '../contracts/module.ts'
 import { cdc } from './cdc.ts'
 import { drainWatcher } from './drain-watcher.ts'
 import { gc } from './gc.ts'
-import type { Module } from './module.ts'
 import { checkModules } from './module-host.ts'
 import { resolvedTs } from './resolved-ts.ts'
 

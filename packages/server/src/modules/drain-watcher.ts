@@ -1,5 +1,5 @@
 import { DrainWatcher } from '@stratakv/client/internal/pd-http'
-import { defineModule, type Module } from './module.ts'
+import { defineModule, type Module } from '../contracts/module.ts'
 
 /** The module `drain-watcher` ends the leader eviction of `stratakv drain` once the store has restarted. */
 export function drainWatcher(): Module<void> {

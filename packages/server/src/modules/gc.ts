@@ -23,12 +23,12 @@ import {
   SnapshotTracker,
   TtlChecker,
 } from '@stratakv/storage'
+import type { CommandInterceptor, CommandRequest } from '../contracts/commands.ts'
+import { type InternalStore, internalsOf } from '../contracts/internal-store.ts'
+import { defineModule, type Module, type ModuleContext } from '../contracts/module.ts'
 import { holdGcAfterStaleTime } from '../embedded/database-time.ts'
 import { EmbeddedGcSchedule } from '../embedded/gc-schedule.ts'
-import { type InternalStore, internalsOf } from '../store/internal-store.ts'
-import type { CommandInterceptor, CommandRequest } from './commands.ts'
 import { gcKeys } from './gc-keys.ts'
-import { defineModule, type Module, type ModuleContext } from './module.ts'
 
 /**
  * The module `gc` advances the GC safe point, and deletes old versions and expired raw values. Without it, they are

@@ -2,9 +2,9 @@ import type { TikvClient } from '@stratakv/client'
 import { firstKeyFrom } from '@stratakv/client/internal'
 import type { ResolvedTsManager } from '@stratakv/tikv-service/change-data'
 import { duration, flag } from '../config/key-types.ts'
-import { lazyImports } from '../node/lazy-imports.ts'
-import { internalsOf } from '../store/internal-store.ts'
-import { defineModule, type Module } from './module.ts'
+import { internalsOf } from '../contracts/internal-store.ts'
+import { defineModule, type Module } from '../contracts/module.ts'
+import { lazyImports } from '../parts/lazy-imports.ts'
 
 const resolvedTsKeys = {
   'resolved-ts.enable': flag(

@@ -1,7 +1,9 @@
 import { InvalidArgumentError } from '@stratakv/core'
 import type { RpcServer } from '@stratakv/grpc'
 import { MemberError } from '@stratakv/pd-server'
+import { CompositionError } from '../config/composition-error.ts'
 import { configKeys } from '../config/keys.ts'
+import type { EmbeddedState, InternalStore } from '../contracts/internal-store.ts'
 import {
   type DataDirectory,
   openDataDirectory,
@@ -13,7 +15,8 @@ import type { SavedSettings } from '../data-directory/marker.ts'
 import { serverSettings } from '../data-directory/saved-settings.ts'
 import { reachableAddress } from '../http/port-access.ts'
 import { selectEngine } from '../parts/default-engine.ts'
-import { openEngines } from '../parts/engines.ts'
+import type { EngineImplementation } from '../parts/implementations.ts'
+import { lazyImports } from '../parts/lazy-imports.ts'
 import { createPart } from '../parts/parts.ts'
 import {
   memberIdOf,
@@ -23,19 +26,16 @@ import {
   remotePd,
   transferPdLeadership,
 } from '../pd/node-pd.ts'
-import type { EmbeddedState, InternalStore } from '../store/internal-store.ts'
+import { type DirectoryWatch, watchDirectory } from '../runtime/directory-watch.ts'
+import { DisposalStack } from '../runtime/disposal-stack.ts'
+import { Ports } from '../runtime/ports.ts'
+import { RunCounter } from '../runtime/run-counter.ts'
+import { type NodeRuntime, setUpModules } from '../runtime/runtime.ts'
+import { productVersion } from '../runtime/version.ts'
+import { openEngines } from '../store/engines.ts'
 import { type OpenStore, openStore } from '../store/open-store.ts'
 import { watchAccessMode } from './access-mode.ts'
-import { type DirectoryWatch, watchDirectory } from './directory-watch.ts'
-import { DisposalStack } from './disposal-stack.ts'
-import { CompositionError } from './errors.ts'
-import type { EngineImplementation } from './implementations.ts'
-import { lazyImports } from './lazy-imports.ts'
-import { Ports } from './ports.ts'
-import { RunCounter } from './run-counter.ts'
-import { type NodeRuntime, setUpModules } from './runtime.ts'
 import { watchUnenforcedLimits } from './unenforced-limits.ts'
-import { productVersion } from './version.ts'
 
 /** The node's listen addresses, each as `host:port` with the bound port. */
 export interface Endpoints {

@@ -1,8 +1,8 @@
 import { loadTryLock } from '@stratakv/file-io/internal'
 import { findRocksdbFailure } from '../parts/default-engine.ts'
+import { lazyImports } from '../parts/lazy-imports.ts'
 import { preloadNativeBackend } from '../parts/node-file-system.ts'
 import type { Parts } from '../parts/parts.ts'
-import { lazyImports } from './lazy-imports.ts'
 
 /**
  * Loads the code that a node in `directory` would otherwise load when it restarts, or first serves a socket. Node remembers

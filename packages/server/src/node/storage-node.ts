@@ -18,13 +18,13 @@ import { checkArgument, inBackground, is } from '@stratakv/core/internal'
 import { kernelVariant } from '@stratakv/wasm/internal'
 import { withConfigFile } from '../config/config-file.ts'
 import type { Config } from '../config/keys.ts'
+import type { Module } from '../contracts/module.ts'
+import type { EmbeddedClientApi, Store } from '../contracts/store.ts'
 import { configSchema } from '../modules/default-modules.ts'
-import type { Module } from '../modules/module.ts'
+import type { Implementation } from '../parts/implementations.ts'
 import { type Parts, partsCheck } from '../parts/parts.ts'
-import type { EmbeddedClientApi, Store } from '../store/store.ts'
+import { type NodeOptions, type NodeRuntime, nodeOptionChecks, withRuntime } from '../runtime/runtime.ts'
 import { type AssembledNode, assembleNode, type Endpoints } from './assemble-node.ts'
-import type { Implementation } from './implementations.ts'
-import { type NodeOptions, type NodeRuntime, nodeOptionChecks, withRuntime } from './runtime.ts'
 
 /** Options of a storage node. */
 export interface StorageNodeOptions extends NodeOptions {

@@ -1,7 +1,7 @@
 import { type KeyspaceResponse, listKeyspaces } from '@stratakv/client/internal/pd-http'
 import { keyspaceLimitKeys, type Timer } from '@stratakv/core'
-import type { Store } from '../store/store.ts'
-import type { NodeRuntime } from './runtime.ts'
+import type { Store } from '../contracts/store.ts'
+import type { NodeRuntime } from '../runtime/runtime.ts'
 
 /** Each keyspace lengthens the interval, which bounds the load on PD. */
 const minPollIntervalMs = 2000

@@ -10,7 +10,7 @@ import { sqliteDirectory } from '../data-directory/data-directory.ts'
 import { DataDirectoryError } from '../data-directory/data-directory-error.ts'
 import { engineMismatchError, engineUnavailableError } from '../data-directory/errors.ts'
 import type { DiskEngine, Marker } from '../data-directory/marker.ts'
-import type { Implementation } from '../node/implementations.ts'
+import type { Implementation } from './implementations.ts'
 
 // The engines are imported lazily, so that a node loads only the one that it uses.
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
+import { CompositionError } from '../config/composition-error.ts'
 import type { ConfigInput } from '../config/keys.ts'
 import type { LiveConfig } from '../config/live-config.ts'
-import { CompositionError } from '../node/errors.ts'
 
 /** The config keys that a part's default implements. They would have no effect on a replacement that ignores them. */
 const defaultKeyPatterns: Readonly<Record<string, RegExp>> = {

@@ -2,8 +2,8 @@ import type { FileSystem, Logger } from '@stratakv/core'
 import { isError } from '@stratakv/core/internal'
 import { ConfigError } from '../config/config-error.ts'
 import type { IoBackend } from '../config/keys.ts'
-import type { Implementation } from '../node/implementations.ts'
-import { lazyImports } from '../node/lazy-imports.ts'
+import type { Implementation } from './implementations.ts'
+import { lazyImports } from './lazy-imports.ts'
 
 /** The local file system, accessed through the backend that `storage.io-backend` selects. */
 export interface NodeFileSystem {

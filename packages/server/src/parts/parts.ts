@@ -24,8 +24,8 @@ import type {
   WriteAdmission,
 } from '@stratakv/core'
 import { type Check, checkArgument, errorMessage, is } from '@stratakv/core/internal'
-import type { NodeContext } from '../modules/module.ts'
-import { CompositionError, runComponent } from '../node/errors.ts'
+import { CompositionError, runComponent } from '../config/composition-error.ts'
+import type { NodeContext } from '../contracts/module.ts'
 import { watchDefaultKeys } from './default-keys.ts'
 
 /**

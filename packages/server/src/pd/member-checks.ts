@@ -3,7 +3,7 @@ import { PdConnection } from '@stratakv/grpc'
 import { describeMember } from '@stratakv/pd-server'
 import { DataDirectoryError } from '../data-directory/data-directory-error.ts'
 import type { StartCount } from '../data-directory/start-count.ts'
-import type { NodeRuntime } from '../node/runtime.ts'
+import type { NodeRuntime } from '../runtime/runtime.ts'
 
 // A start with the wrong directory must change nothing, so that the next start with the right one succeeds. These checks
 // therefore run before the PD member takes part in Raft.

@@ -4,9 +4,9 @@ import type { FlowController } from '@stratakv/flow-control'
 import type { RaftStore, RaftStoreDeps } from '@stratakv/raftstore'
 import type { LockManager, LockManagerDeps } from '@stratakv/tikv-service/lock-manager'
 import type { Config } from '../config/keys.ts'
-import { lazyImports } from '../node/lazy-imports.ts'
-import type { NodeRuntime } from '../node/runtime.ts'
+import { lazyImports } from '../parts/lazy-imports.ts'
 import { createPart } from '../parts/parts.ts'
+import type { NodeRuntime } from '../runtime/runtime.ts'
 
 /** Creates the part `flowControl`. `flowController` is that of the default, if it is in use. */
 export async function openAdmission({ parts, context, stack }: NodeRuntime, { flowControlFactors: signals }: KvEngine) {

@@ -14,9 +14,9 @@ import { encodeKey } from '@stratakv/mvcc'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { APIVersion, type RawCoprocessorRequest, RawCoprocessorResponse } from '@stratakv/proto/kvrpcpb'
 import { requestContext } from '@stratakv/tikv-service'
-import type { CustomCommandCall, OptionalCommands } from '../modules/commands.ts'
+import type { CustomCommandCall, OptionalCommands } from '../contracts/commands.ts'
+import type { InternalStore } from '../contracts/internal-store.ts'
 import type { CustomCommandSet } from '../modules/custom-command-set.ts'
-import type { InternalStore } from './internal-store.ts'
 
 type RawCoprocessor = NonNullable<OptionalCommands['rawCoprocessor']>
 

@@ -3,10 +3,10 @@ import { DiskSpaceGuard } from '@stratakv/raftstore'
 import { checkDiskSize, memtableBytesOf, rocksdbWorkingBytes } from '../config/disk-budgets.ts'
 import type { Config } from '../config/keys.ts'
 import type { DataDirectory } from '../data-directory/data-directory.ts'
-import type { NodeRuntime } from '../node/runtime.ts'
 import { diskShare } from '../parts/disk-share.ts'
-import type { Engines } from '../parts/engines.ts'
 import { checkedDiskSpace, createPart } from '../parts/parts.ts'
+import type { NodeRuntime } from '../runtime/runtime.ts'
+import type { Engines } from './engines.ts'
 
 /**
  * Returns the sizes of a store's disks, the functions that measure their free space, and the guard of the reserve.

@@ -13,9 +13,9 @@ import {
   type Telemetry,
 } from '@stratakv/core'
 import { checkArgument, inBackground, is } from '@stratakv/core/internal'
+import { CompositionError } from '../config/composition-error.ts'
 import { ConfigError } from '../config/config-error.ts'
-import { CompositionError } from '../node/errors.ts'
-import type { Store } from './store.ts'
+import type { Store } from '../contracts/store.ts'
 
 export interface EmbeddedClientDeps {
   readonly clock: Clock

@@ -1,8 +1,8 @@
 import type { StoreStats } from '@stratakv/core'
 import { StoreProber } from '@stratakv/grpc/transport'
-import type { NodeRuntime } from '../node/runtime.ts'
-import { productVersion } from '../node/version.ts'
-import type { InternalStore } from './internal-store.ts'
+import type { InternalStore } from '../contracts/internal-store.ts'
+import type { NodeRuntime } from '../runtime/runtime.ts'
+import { productVersion } from '../runtime/version.ts'
 
 /** With 30% packet loss, five of six probes then lose a packet. */
 const requestsPerProbe = 5

@@ -4,8 +4,8 @@ import { PdHttpStatusError } from '@stratakv/client/pd-http'
 import { builtInGcServiceId, compareBytes, concatBytes, type KeyRange, ServerIsBusyError } from '@stratakv/core'
 import { backupMarksPrefix, rangeDeletionSource, toHex } from '@stratakv/core/internal'
 import type { GuardedDeletion, RangeDeletionLog } from '@stratakv/storage'
-import type { WatchLookup } from '../modules/module.ts'
-import type { Store } from './store.ts'
+import type { WatchLookup } from '../contracts/module.ts'
+import type { Store } from '../contracts/store.ts'
 
 export interface RangeDeletionGuardDeps {
   readonly log: Pick<RangeDeletionLog, 'record'>

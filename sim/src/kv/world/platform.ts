@@ -2,7 +2,7 @@ import { type FileSystem, type Logger, sleep } from '@stratakv/core'
 import { errorMessage } from '@stratakv/core/internal'
 import type { Parts } from '@stratakv/server'
 import { createChecksum } from '@stratakv/wasm'
-import { withRuntime } from '../../../../packages/server/src/node/runtime.ts'
+import { withRuntime } from '../../../../packages/server/src/runtime/runtime.ts'
 import { openLoggedEngine } from '../../world/logged-engine.ts'
 import type { Platform } from './process-code.ts'
 import type { SharedDisk } from './shared-disk.ts'
@@ -57,7 +57,7 @@ export function createPlatform(deps: PlatformDeps, process: SimulatedProcess): P
       '@stratakv/core/internal': { embeddedClock: () => clock, enableCompileCache() {} },
       '@stratakv/grpc': { startRpcServer: startSocketServer },
       '@stratakv/grpc/channel': { grpcRpc: (rpcDeps: SocketRpcDeps) => new SocketRpc(rpcDeps) },
-      './server/src/node/runtime.ts': { withRuntime: withSimulatedParts },
+      './server/src/runtime/runtime.ts': { withRuntime: withSimulatedParts },
     },
   }
 }

@@ -1,6 +1,5 @@
-import { RpcStatusError, StrataError } from '@stratakv/core'
+import { StrataError } from '@stratakv/core'
 import { errorMessage } from '@stratakv/core/internal'
-import { PdUnavailableError } from '@stratakv/grpc/pd-client'
 
 /** The parts, modules and config of a node are incompatible, or one of them failed to start or stop. */
 export class CompositionError extends StrataError {
@@ -11,12 +10,6 @@ export class CompositionError extends StrataError {
     super(`${component}: ${reason}`, options)
     this.component = component
   }
-}
-
-/** Returns the reason of `signal` if it has ended the wait for PD that failed with `error`, and otherwise `error`. */
-export function startupError(error: unknown, signal: AbortSignal | undefined): unknown {
-  const isFromPd = error instanceof RpcStatusError || error instanceof PdUnavailableError
-  return signal?.aborted && isFromPd ? signal.reason : error
 }
 
 /** Runs code of a part or module. Typed errors pass through, and any other error is attributed to `component`. */

@@ -1,7 +1,7 @@
 import type { MaybePromise, MethodDefinition, RpcCall } from '@stratakv/core'
 import type { CommandName, RequestOf, ResponseOf } from '@stratakv/proto'
 import type { Context } from '@stratakv/proto/kvrpcpb'
-import type { EmbeddedClientApi } from '../store/store.ts'
+import type { EmbeddedClientApi } from './store.ts'
 
 /** What the requests of all TiKV commands have in common. */
 export interface CommandRequest {

@@ -29,8 +29,8 @@ import type { ConfigKeys, ConfigValues } from '../config/key-types.ts'
 import type { Config } from '../config/keys.ts'
 import type { LiveConfig } from '../config/live-config.ts'
 import type { HttpPort } from '../http/port-access.ts'
-import type { Store } from '../store/store.ts'
 import type { CommandInterceptor, CommandInterceptors, CustomCommandHandler, OptionalCommands } from './commands.ts'
+import type { Store } from './store.ts'
 
 /**
  * An optional feature of a node. A module keeps its state inside `setup`, so one module object can be used by several

@@ -5,8 +5,8 @@ import {
   placementDriverDirectory,
   raftEngineDirectory,
 } from '../data-directory/data-directory.ts'
+import { lazyImports } from '../parts/lazy-imports.ts'
 import type { DisposalStack } from './disposal-stack.ts'
-import { lazyImports } from './lazy-imports.ts'
 import type { NodeRuntime } from './runtime.ts'
 
 const lockCheckIntervalMs = 1000

@@ -4,6 +4,7 @@ import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import type { Codecs } from '@stratakv/raft-engine/internal/verify-codecs'
 import { storeIdentKey } from '@stratakv/raftstore'
 import { createChecksum, createCompressor } from '@stratakv/wasm'
+import { CompositionError } from '../config/composition-error.ts'
 import {
   customEngineDirectory,
   customLogDirectory,
@@ -15,13 +16,12 @@ import {
   raftLogDirectory,
   recordedEngine,
 } from '../data-directory/data-directory.ts'
-import { CompositionError } from '../node/errors.ts'
-import type { EngineImplementation } from '../node/implementations.ts'
-import { lazyImports } from '../node/lazy-imports.ts'
-import type { NodeRuntime } from '../node/runtime.ts'
-import { openDefaultEngine, selectEngine } from './default-engine.ts'
-import { diskShare } from './disk-share.ts'
-import { blamePart, createPart, type DirectoryContext } from './parts.ts'
+import { openDefaultEngine, selectEngine } from '../parts/default-engine.ts'
+import { diskShare } from '../parts/disk-share.ts'
+import type { EngineImplementation } from '../parts/implementations.ts'
+import { lazyImports } from '../parts/lazy-imports.ts'
+import { blamePart, createPart, type DirectoryContext } from '../parts/parts.ts'
+import type { NodeRuntime } from '../runtime/runtime.ts'
 
 /** Where a store keeps its data and its Raft log. */
 export interface Engines {
@@ -124,7 +124,7 @@ async function openRaftLog(runtime: NodeRuntime, directory: DataDirectory | unde
     if (directory === undefined) return createMemoryRaftLog()
     rejectIfLogIn(customLogDirectory)
     const { fileSystem: fs, clock, telemetry, logger } = context
-    const logs = await import('./open-raft-log.ts')
+    const logs = await import('../parts/open-raft-log.ts')
     return logs.openRaftLog(
       { fs, clock, telemetry, logger: withComponent(logger, 'engine'), ...codecs },
       directory,

@@ -3,14 +3,20 @@ import { ClosedError, type ClusterId, InvalidArgumentError } from '@stratakv/cor
 import { checkArgument, is } from '@stratakv/core/internal'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import type { Config } from '../config/keys.ts'
-import type { Module } from '../modules/module.ts'
-import { watchAccessMode } from '../node/access-mode.ts'
-import { DisposalStack } from '../node/disposal-stack.ts'
-import { startupError } from '../node/errors.ts'
-import { Ports } from '../node/ports.ts'
-import { RunCounter } from '../node/run-counter.ts'
-import { type NodeOptions, type NodeRuntime, nodeOptionChecks, setUpModules, withRuntime } from '../node/runtime.ts'
-import { memberIdOf, type NodePd, openEmbeddedPd, transferPdLeadership } from './node-pd.ts'
+import type { Module } from '../contracts/module.ts'
+import { memberIdOf, type NodePd, openEmbeddedPd, transferPdLeadership } from '../pd/node-pd.ts'
+import { DisposalStack } from '../runtime/disposal-stack.ts'
+import { Ports } from '../runtime/ports.ts'
+import { RunCounter } from '../runtime/run-counter.ts'
+import {
+  type NodeOptions,
+  type NodeRuntime,
+  nodeOptionChecks,
+  setUpModules,
+  startupError,
+  withRuntime,
+} from '../runtime/runtime.ts'
+import { watchAccessMode } from './access-mode.ts'
 
 /** Options of a standalone PD. Config keys and modules that concern only stores have no effect. */
 export interface PlacementDriverNodeOptions extends NodeOptions {

@@ -7,6 +7,7 @@ import {
   type Logger,
   MemoryTracker,
   type Rpc,
+  RpcStatusError,
   silentLogger,
   systemClock,
   systemRandom,
@@ -14,25 +15,26 @@ import {
 import { ByteQuota, inBackground, is, loggerCheck } from '@stratakv/core/internal'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { ClusterToken, constantTimeEqual, sessionCookie } from '@stratakv/grpc/internal'
+import { PdUnavailableError } from '@stratakv/grpc/pd-client'
 import { createMemoryClusterRecords, createMemoryDisk } from '@stratakv/memory'
 import type { Scheduler } from '@stratakv/pd-scheduler'
 import { type EmbeddedPlacementDriver, schedulersCheck } from '@stratakv/pd-server'
 import { prometheusTelemetry } from '@stratakv/telemetry'
 import { linearMemoryBytes } from '@stratakv/wasm/internal'
+import { CompositionError } from '../config/composition-error.ts'
 import { applyJoinList } from '../config/join-list.ts'
 import type { ConfigInput } from '../config/keys.ts'
 import { LiveConfig } from '../config/live-config.ts'
 import { type MemoryBudgets, memoryBudgets } from '../config/memory-budgets.ts'
 import { clientTlsOptions, isTlsEnabled } from '../config/security.ts'
+import type { Module, ModuleContext, NodeContext } from '../contracts/module.ts'
 import { portAccessPolicy } from '../http/port-access.ts'
 import { configSchema, defaultModules } from '../modules/default-modules.ts'
-import type { Module, ModuleContext, NodeContext } from '../modules/module.ts'
 import { ModuleHost } from '../modules/module-host.ts'
+import type { Implementation } from '../parts/implementations.ts'
 import { openNodeFileSystem } from '../parts/node-file-system.ts'
 import { type BaseContext, createPart, type Parts } from '../parts/parts.ts'
 import { DisposalStack } from './disposal-stack.ts'
-import { CompositionError, startupError } from './errors.ts'
-import type { Implementation } from './implementations.ts'
 import { redactingLogger } from './log-redaction.ts'
 import { samplingLogger } from './log-sampling.ts'
 
@@ -196,6 +198,12 @@ async function startRuntime<T>(options: RuntimeOptions, assemble: (runtime: Node
     await stack.disposeAndLog()
     throw failure
   }
+}
+
+/** Returns the reason of `signal` if it has ended the wait for PD that failed with `error`, and otherwise `error`. */
+export function startupError(error: unknown, signal: AbortSignal | undefined): unknown {
+  const isFromPd = error instanceof RpcStatusError || error instanceof PdUnavailableError
+  return signal?.aborted && isFromPd ? signal.reason : error
 }
 
 async function createTelemetry(parts: Parts, base: BaseContext & { clock: Clock }, processMetrics: boolean) {
