@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join, relative, sep } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { importCycles, relativeImports } from './import-cycles.ts'
 import { tableRows } from './markdown-table.ts'
@@ -169,6 +169,21 @@ describe('package map', () => {
       }
     })
   }
+
+  it("has only downward imports between the server's directories", () => {
+    const sources = join(directoryOf('server'), 'src')
+    const order = tableRows(page, '## Assembling a node').map(([name]) => name!)
+    const entryPoints = ['index.ts', 'internal.ts']
+    expect(readdirSync(sources).sort()).toEqual([...order, ...entryPoints].sort())
+
+    const rankOf = (path: string) => [...order, ...entryPoints].indexOf(relative(sources, path).split(sep)[0]!)
+    const upward = sourcesBelow(sources).flatMap((path) =>
+      relativeImports(path)
+        .filter((imported) => rankOf(imported) > rankOf(path))
+        .map((imported) => `${relative(sources, path)} -> ${relative(sources, imported)}`),
+    )
+    expect(upward).toEqual([])
+  })
 
   it('has no import cycles', () => {
     const sources = workspaces

@@ -5,9 +5,6 @@ import { build, type Plugin } from 'esbuild'
 const perProcessSources = [
   'kv/src/',
   'server/src/embedded/',
-  // These two load the embedded GC schedule.
-  'server/src/modules/default-modules.ts',
-  'server/src/modules/gc.ts',
   // These two start the gRPC server.
   'server/src/node/assemble-node.ts',
   'server/src/runtime/ports.ts',

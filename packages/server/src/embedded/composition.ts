@@ -2,7 +2,9 @@ import { checkArgument, is } from '@stratakv/core/internal'
 import { CompositionError } from '../config/composition-error.ts'
 import type { Module } from '../contracts/module.ts'
 import { defaultModules } from '../modules/default-modules.ts'
+import { gc } from '../modules/gc.ts'
 import { type Parts, partsCheck } from '../parts/parts.ts'
+import { embeddedGc } from './gc.ts'
 
 /** What an opener wants the node of a database to be made of. */
 export interface Composition {
@@ -27,10 +29,12 @@ export function compose(modules: readonly Module[] = [], parts: Parts = {}): Com
   for (const name of inapplicableParts)
     if (parts[name] !== undefined)
       throw new CompositionError(`part ${name}`, 'it does not apply to an embedded database')
+
   const defaults = defaultModules().map((module) => modules.find(({ name }) => name === module.name) ?? module)
+  const all = [...defaults, ...modules.filter((module) => !defaults.includes(module))]
   const givenParts = Object.entries(parts).filter(([, factory]) => factory !== undefined)
   return {
-    modules: [...defaults, ...modules.filter((module) => !defaults.includes(module))],
+    modules: all.map((module) => (module.setup === gc().setup ? embeddedGc() : module)),
     parts: Object.fromEntries(givenParts),
     components: [...modules.map(({ name }) => `module ${name}`), ...givenParts.map(([name]) => `part ${name}`).sort()],
   }

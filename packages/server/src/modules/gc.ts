@@ -1,96 +1,52 @@
-import type { TikvClient } from '@stratakv/client'
-import {
-  chain,
-  type Logger,
-  type MethodBinding,
-  physicalMs,
-  type RegionId,
-  RpcStatusError,
-  rpcStatus,
-  type Timestamp,
-  unary,
-} from '@stratakv/core'
-import type { PdErrorLog } from '@stratakv/grpc'
+import { chain, type MethodBinding, RpcStatusError, rpcStatus, type Timestamp, unary } from '@stratakv/core'
 import { userAgent } from '@stratakv/grpc/internal'
 import { tikvMethods } from '@stratakv/proto'
 import type { GetRequest, GetResponse } from '@stratakv/proto/kvrpcpb'
 import {
   collectGarbageMethod,
-  GcCoordinator,
-  type GcEvent,
-  GcWorker,
+  type GcCoordinator,
+  type GcWorker,
   reclaimSpaceMethod,
   SnapshotTracker,
   TtlChecker,
 } from '@stratakv/storage'
+import { CompositionError } from '../config/composition-error.ts'
 import type { CommandInterceptor, CommandRequest } from '../contracts/commands.ts'
 import { type InternalStore, internalsOf } from '../contracts/internal-store.ts'
-import { defineModule, type Module, type ModuleContext } from '../contracts/module.ts'
-import { holdGcAfterStaleTime } from '../embedded/database-time.ts'
-import { EmbeddedGcSchedule } from '../embedded/gc-schedule.ts'
+import { defineModule, type Module } from '../contracts/module.ts'
+import { collectorDeps, createCoordinator, createWorker, type GcContext, reportBlockedGc } from './gc-components.ts'
 import { gcKeys } from './gc-keys.ts'
 
 /**
  * The module `gc` advances the GC safe point, and deletes old versions and expired raw values. Without it, they are
- * never deleted from the regions that this store leads.
+ * never deleted from the regions that this store leads. An embedded database runs its own variant in its place.
  */
 export function gc(): Module<void> {
-  return defineModule({
-    name: 'gc',
-    config: gcKeys,
-    setup(node) {
-      let coordinator: GcCoordinator | undefined
-      let worker: GcWorker | undefined
-      let snapshots: SnapshotTracker | undefined
-      if (!node.isEmbedded) node.intercept({ portCommand: trackSnapshots(() => snapshots) })
-      node.intercept({
-        storeStats: (next) => () => {
-          const lagMs = coordinator?.lagMs ?? 0
-          return { ...next(), ...(lagMs > node.config.current['gc.blocked-threshold'] && { gcBlockedMs: lagMs }) }
-        },
-      })
-      if (!node.isEmbedded)
-        node.beforeStart((opened) => node.service(reclaimMethods(internalsOf(opened), () => worker)))
-      if (node.isEmbedded)
-        node.beforeStart((opened) => holdGcAfterStaleTime(internalsOf(opened), node.config.current['gc.life-time']))
-      node.onStart((started) => {
-        const store = internalsOf(started)
-        const { embedded } = store
-        worker = createWorker(node, store)
-        snapshots = createSnapshotTracker(node, store)
-        coordinator = createCoordinator(node, store, snapshots)
-        if (embedded !== undefined) {
-          const schedule = new EmbeddedGcSchedule({ node, store, embedded, coordinator, worker })
-          return node.defer(() => schedule.close())
-        }
-        worker.start()
-        // With versioned raw keys (API V2), the GC worker deletes expired values.
-        if (store.apiVersion.hasTtl && store.apiVersion.rawVersions === undefined) startTtlChecker(node, store)
-        coordinator.start()
-      })
-    },
-  })
+  return defineModule({ name: 'gc', config: gcKeys, setup })
 }
 
-type GcContext = ModuleContext<typeof gcKeys>
+function setup(node: GcContext): void {
+  if (node.isEmbedded)
+    throw new CompositionError('module gc', 'an embedded database has its own. Pass gc() unchanged, or leave it out')
 
-/** What the GC worker and the TTL checker need from the store. */
-function collectorDeps(store: InternalStore) {
-  const { clock, storage, kv, apiVersion, raftStore, raftKv } = store
-  const idleSnapshot = (id: RegionId) =>
-    raftStore.replicas.get(id)?.isHibernating ? raftKv.localSnapshot(id) : undefined
-  return { clock, storage, kv, apiVersion, leaderRegions: () => store.leaderRegions, idleSnapshot }
-}
+  let coordinator: GcCoordinator | undefined
+  let worker: GcWorker | undefined
+  let snapshots: SnapshotTracker | undefined
+  node.intercept({ portCommand: trackSnapshots(() => snapshots) })
+  reportBlockedGc(node, () => coordinator)
+  node.beforeStart((opened) => node.service(reclaimMethods(internalsOf(opened), () => worker)))
 
-function createWorker({ telemetry, logger, defer }: GcContext, store: InternalStore): GcWorker {
-  const worker = new GcWorker({
-    ...collectorDeps(store),
-    telemetry,
-    placementDriver: { gcSafePoint: store.gcSafePoint },
-    onEvent: (event) => logGcEvent({ logger, pdLog: store.pdLog }, event),
+  node.onStart((started) => {
+    const store = internalsOf(started)
+    worker = createWorker(node, store)
+    snapshots = createSnapshotTracker(node, store)
+    coordinator = createCoordinator(node, store, { snapshots })
+
+    worker.start()
+    // With versioned raw keys (API V2), the GC worker deletes expired values.
+    if (store.apiVersion.hasTtl && store.apiVersion.rawVersions === undefined) startTtlChecker(node, store)
+    coordinator.start()
   })
-  defer(() => worker.close())
-  return worker
 }
 
 /** The store's part of `stratakv gc`. */
@@ -133,9 +89,9 @@ function startTtlChecker({ telemetry, logger, config, defer }: GcContext, store:
   checker.start()
 }
 
-function createSnapshotTracker({ config, defer, isEmbedded }: GcContext, store: InternalStore) {
+function createSnapshotTracker({ config, defer }: GcContext, store: InternalStore) {
   const { storeId, clock, records, pdLog } = store
-  if (isEmbedded || records === undefined) return undefined
+  if (records === undefined) return undefined
   const tracker = new SnapshotTracker({
     storeId,
     clock,
@@ -162,63 +118,5 @@ function trackSnapshots(getTracker: () => SnapshotTracker | undefined): CommandI
         return response
       })
     }
-  }
-}
-
-function createCoordinator(
-  { clock, telemetry, logger, config, defer }: GcContext,
-  store: InternalStore,
-  snapshots: SnapshotTracker | undefined,
-): GcCoordinator {
-  // The client is created on first use, so that an idle node does not export client metrics.
-  let client: TikvClient | undefined
-  defer(() => client?.close())
-  const options = () => ({
-    isEnabled: config.current['gc.enable'] && store.hasExtensions,
-    lifeTimeMs: config.current['gc.life-time'],
-    runIntervalMs: config.current['gc.run-interval'],
-    // The only store of an embedded database rejects reads below the safe point as soon as it has read it.
-    ...(store.embedded && { noticeMs: 0 }),
-  })
-  const coordinator = new GcCoordinator(
-    {
-      clock,
-      telemetry,
-      logger,
-      placementDriver: store.placementDriver,
-      records: store.records,
-      oldestSnapshotTs: snapshots && (() => snapshots.oldestInUse()),
-      // Exactly one store has the leader of the first region, so that store is chosen as the GC leader.
-      isGcLeader: () => store.leaderRegions.some(({ startKey }) => startKey.length === 0),
-      resolveLocksBefore: (safePoint, options) => {
-        client ??= store.createClient()
-        return client.resolveLocksBefore(safePoint, {}, options)
-      },
-    },
-    options(),
-  )
-  config.onChange(() => coordinator.update(options()))
-  defer(() => coordinator.close())
-  return coordinator
-}
-
-function logGcEvent({ logger, pdLog }: { readonly logger: Logger; readonly pdLog: PdErrorLog }, event: GcEvent): void {
-  if (event.type === 'safe-point-unknown') {
-    pdLog.recordFailure('failed to read the GC safe point', event.error)
-    return
-  }
-  const { safePoint } = event
-  const safePointTime = new Date(physicalMs(safePoint)).toISOString()
-  if (event.type === 'begun') {
-    logger.debug('GC started', { safePoint, safePointTime })
-  } else if (event.type === 'finished') {
-    logger.info('GC finished', {
-      safePoint,
-      safePointTime,
-      count: event.deletedCount,
-      durationMs: Math.round(event.durationMs),
-    })
-  } else {
-    logger.warn('GC was interrupted', { safePoint, safePointTime, error: String(event.error) })
   }
 }

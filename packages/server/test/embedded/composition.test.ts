@@ -1,5 +1,5 @@
 import { jsonMessage, jsonResponse } from '@stratakv/core'
-import { defaultModules, defineModule, keyTypes, type Module, type Parts } from '@stratakv/server'
+import { defaultModules, defineModule, gc, keyTypes, type Module, type Parts } from '@stratakv/server'
 import type { EmbeddedOptions } from '@stratakv/server/internal/embedded'
 import { openSqliteEngine } from '@stratakv/sqlite-engine'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -39,6 +39,13 @@ it('keeps the default modules, whether or not they are listed', async () => {
     const { put } = await openEmbedded(undefined, { modules: listed, config: { 'gc.enable': false } })
     await expect(put(10)).rejects.toMatchObject(rejected)
   }
+})
+
+it("rejects a wrapper of a server's gc module, whose timers would not suit a short-lived process", async () => {
+  const wrapper: Module = { ...gc(), setup: (node) => gc().setup(node) }
+  await expect(openEmbedded(undefined, { modules: [wrapper] })).rejects.toMatchObject(
+    blames('module gc', 'has its own'),
+  )
 })
 
 it('uses custom parts, also after a takeover', { tags: 'slow' }, async () => {
