@@ -41,7 +41,7 @@ const rules: readonly Rule[] = [
     banned: /(\bmessage|String\(error\))\.includes\(/,
     // RocksDB does not always report an errno: a full disk or exceeded quota appears only in the message.
     // PD's protocol has no error type for a duplicate store address.
-    except: ['packages/server/src/store/open-store.ts', 'packages/rocksdb-engine/src/rocksdb-errors.ts'],
+    except: ['packages/server/src/store/join-store.ts', 'packages/rocksdb-engine/src/rocksdb-errors.ts'],
   },
   { title: 'a view of a view ends where that does', banned: /\.buffer, [\w.#]+\.byteOffset\)/, except: [] },
   {

@@ -90,7 +90,7 @@ const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly numbe
   },
   'pd-scheduler/src/regions/region-tree.ts': { maxLeafEntries: [4] },
   'pessimistic-lock/src/lock-table.ts': { defaultMaxRegionBytes: [100, 300] },
-  'server/src/store/open-store.ts': { maxHandoverWriteBytes: tinyByteSizes },
+  'server/src/store/open-replication.ts': { maxHandoverWriteBytes: tinyByteSizes },
   'pessimistic-lock/src/waiter-manager.ts': { maxWaitCount: tinyCounts },
   'raft-engine/src/rewriter.ts': { maxRewriteBatchRegions: tinyCounts, maxTombstonesPerBatch: tinyCounts },
   'raft/src/election.ts': { scanPageBytes: tinyByteSizes },

@@ -24,7 +24,7 @@ import { type AssembledNode, assembleNode } from '../node/assemble-node.ts'
 import type { Parts } from '../parts/parts.ts'
 import { type NodeRuntime, withRuntime } from '../runtime/runtime.ts'
 import { productVersion } from '../runtime/version.ts'
-import { clientMethods } from '../store/open-store.ts'
+import { clientMethods } from '../store/client-methods.ts'
 import type { Composition } from './composition.ts'
 import { warnIfClockIsAhead } from './database-time.ts'
 import {
