@@ -1,7 +1,8 @@
-// The order of writes, for `@stratakv/kv`. It is not a public API and may change in any version.
+// For StrataKV's other packages. It is not a public API and may change in any version.
 
 export { ByteSlab, boundWithinPrefix } from './bytes.ts'
 export { type Origin, originOf, withOrigin } from './client-origin.ts'
+export { KeyDeleter } from './key-deleter.ts'
 export { findKeyspace } from './keyspace/find-keyspace.ts'
 export { PageIterator, pagesOf } from './page-iterator.ts'
 export { maxScanPageSize } from './raw-options.ts'

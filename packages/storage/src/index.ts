@@ -83,7 +83,7 @@ export {
   type ResolvedLocks,
 } from './gc-coordinator.ts'
 export type { MaxTs, MaxTsDeps } from './max-ts.ts'
-export type { GuardedDeletion, GuardRangeDeletion } from './range-deletes.ts'
+export { RangeDeletionGuard } from './range-deletion-guard.ts'
 export {
   destroyedRangeReader,
   type RangeDeletion,

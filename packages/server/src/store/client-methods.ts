@@ -13,6 +13,7 @@ export function clientMethods(runtime: NodeRuntime, store: InternalStore, { isIn
   const { context, modules } = runtime
   const { commands, customCommands } = modules
   const forwarder = isInProcess ? undefined : createForwarder(runtime, store)
+
   const deps: TikvServiceDeps = {
     ...context,
     clusterId: store.clusterId,
@@ -36,10 +37,12 @@ export function clientMethods(runtime: NodeRuntime, store: InternalStore, { isIn
       return store.split(snapshot.region, keys)
     },
   }
+
   const maxBatchInFlight = context.config.current['server.batch-in-flight-max']
   const commandMethods = tikvService(deps, { maxBatchInFlight, isInProcess })
   const otherMethods = [...healthService(), ...(store.lockManager?.methods ?? [])]
   if (!isInProcess) modules.claimMethods('the store', [...commandMethods, ...otherMethods])
+
   const forwarded = [...otherMethods, ...modules.methods].map((method) => forwarder?.wrap(method) ?? method)
   return [...commandMethods, ...forwarded].map((method) => modules.intercept('storeMethod', method))
 }

@@ -12,7 +12,7 @@ import {
   type Rpc,
   type Telemetry,
 } from '@stratakv/core'
-import { checkArgument, inBackground, is } from '@stratakv/core/internal'
+import { assert, checkArgument, inBackground, is } from '@stratakv/core/internal'
 import { CompositionError } from '../config/composition-error.ts'
 import { ConfigError } from '../config/config-error.ts'
 import type { Store } from '../contracts/store.ts'
@@ -23,13 +23,15 @@ export interface EmbeddedClientDeps {
   readonly telemetry: Telemetry
   readonly placementDriver: PlacementDriver
   readonly apiVersion: ApiVersionName
-  /** Creates the store's gRPC methods for in-process calls. */
-  readonly methods: () => readonly MethodBinding[]
   /** The RPC client for other stores. */
   readonly remoteRpc: Rpc
-  /** This store's address as registered in PD. */
-  readonly ownAddress: () => string
-  readonly store: () => Store
+}
+
+/** The store that the clients call in-process. */
+interface LocalStore {
+  readonly store: Store
+  /** Creates the store's gRPC methods for in-process calls. */
+  methods(): readonly MethodBinding[]
 }
 
 /** The address of this store for the in-process transport. No socket listens there. */
@@ -43,15 +45,24 @@ const defaultKeyspace: ClientKeyspace = { id: 0, name: 'DEFAULT' }
  * without a socket. Each is created lazily, so a node that only serves remote clients pays nothing for them.
  */
 export class EmbeddedClient {
+  /** This store's address as registered in PD. Calls to it stay in the process. */
+  ownAddress: string
   readonly #deps: EmbeddedClientDeps
   /** Clients by keyspace id. The API V1 client is stored under `undefined`. */
   readonly #clients = new Map<number | undefined, TikvClient>()
   readonly #localRpcs: Rpc[] = []
+  #local: LocalStore | undefined
   #isEnabled = false
   #closing: Promise<void> | undefined
 
-  constructor(deps: EmbeddedClientDeps) {
+  constructor(deps: EmbeddedClientDeps, ownAddress: string) {
     this.#deps = deps
+    this.ownAddress = ownAddress
+  }
+
+  /** Allows `create`. The store itself needs clients, so it is opened after this object. */
+  attach(local: LocalStore): void {
+    this.#local = local
   }
 
   /** Allows `get` and `keyspace`. Call it once the modules have added their services. */
@@ -86,11 +97,14 @@ export class EmbeddedClient {
   /** Creates a client that the caller closes. */
   create(options: ClientOptions = {}): TikvClient {
     checkArgument('options', options, is.record)
+    const local = this.#local
+    assert(local !== undefined, 'a client is created before its store has opened')
+
     const { placementDriver, clock, random, telemetry } = this.#deps
-    const deps = { rpc: this.#createRpc(), placementDriver, clock, random, telemetry }
+    const deps = { rpc: this.#createRpc(local), placementDriver, clock, random, telemetry }
     const client = createClient(deps, { requestSource: 'embedded', ...options })
     const origin = originOf(client)
-    return withOrigin(client, () => ({ ...origin, cluster: { store: this.#deps.store() } }))
+    return withOrigin(client, () => ({ ...origin, cluster: { store: local.store } }))
   }
 
   /** Aborts in-flight calls, and waits for commits whose second phase has begun. Idempotent. */
@@ -118,8 +132,8 @@ export class EmbeddedClient {
   }
 
   /** Routes calls for this store's address to its methods, which are created on the first call. */
-  #createRpc(): Rpc {
-    const { clock, methods, remoteRpc, ownAddress } = this.#deps
+  #createRpc({ methods }: LocalStore): Rpc {
+    const { clock, remoteRpc } = this.#deps
     const servers = new InProcessServers()
     const localRpc = inProcessRpc({ clock }, servers)
     this.#localRpcs.push(localRpc)
@@ -136,11 +150,11 @@ export class EmbeddedClient {
     return {
       supports: localRpc.supports,
       unary: (address, method, request, options) =>
-        address === ownAddress()
+        address === this.ownAddress
           ? local().unary(inProcessAddress, method, request, options)
           : remoteRpc.unary(address, method, request, options),
       stream: (address, method, options) =>
-        address === ownAddress()
+        address === this.ownAddress
           ? local().stream(inProcessAddress, method, options)
           : remoteRpc.stream(address, method, options),
       close: () => localRpc.close(),

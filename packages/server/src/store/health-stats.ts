@@ -11,6 +11,7 @@ const requestsPerProbe = 5
 export class HealthStats {
   readonly #runtime: NodeRuntime
   readonly #pdMemberId: number | undefined
+  #flowController: InternalStore['flowController']
   #prober: StoreProber | undefined
   #isClosed = false
 
@@ -27,8 +28,13 @@ export class HealthStats {
     this.#prober ??= new StoreProber(store, store, intervalMs, requestsPerProbe)
   }
 
-  read({ flowController }: InternalStore): Partial<StoreStats> {
-    const { bytesPerSecond = Number.POSITIVE_INFINITY, discardRatio = 0 } = flowController?.limits ?? {}
+  /** Adds to the heartbeats whether `flowController` throttles writes. */
+  observe(flowController: InternalStore['flowController']): void {
+    this.#flowController = flowController
+  }
+
+  read(): Partial<StoreStats> {
+    const { bytesPerSecond = Number.POSITIVE_INFINITY, discardRatio = 0 } = this.#flowController?.limits ?? {}
     const config = this.#runtime.context.config.current
     return {
       release: productVersion,

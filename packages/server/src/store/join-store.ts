@@ -35,6 +35,7 @@ export async function joinStore(
   const versionDeps = { engine, placementDriver, records }
   const current = async () => (await existingApiVersion(versionDeps)) ?? `V${options.defaultApiVersion ?? 2}`
   const apiVersion = await createPart(parts, 'apiVersion', context, () => apiVersionFromConfig(config, current))
+
   const isPdShared = config['pd.endpoints'].length + config['embedded-pd.join'].length > 0
   const isServer = isPdShared || embedded === undefined
   const ident = isServer ? await engine.get('default', storeIdentKey) : undefined
@@ -44,6 +45,7 @@ export async function joinStore(
       ? await placementDriver.stores({ includeTombstones: false })
       : []
   const others = stores.filter(({ id }) => id !== known?.storeId)
+
   // The other stores of a known one may all have moved with it, so they count only while they run at their addresses.
   const isPresent = async (address: string) => {
     const storeId = others.find((store) => store.address === address)!.id
@@ -64,6 +66,7 @@ export async function joinStore(
     startTimestamp: Math.floor(context.clock.unixMs() / 1000),
     deployPath: '',
   }
+
   const startsOf = (id: number) => directory && new StartCount(context.fileSystem, directory.path, 'store', id)
   if (known !== undefined && isPdShared) {
     await checkStoreIsStopped({ rpc, placementDriver }, { ...known, ...description })
@@ -73,6 +76,7 @@ export async function joinStore(
   }
   await checkClusterAllowsSwitch(versionDeps, apiVersion.name)
   if (records) await claimClusterApiVersion(engine, records, apiVersion.name)
+
   let rangeDeletionLog = undefined as RangeDeletionLog | undefined
   const register = () =>
     joinCluster(engine, placementDriver, description, apiVersion.name, raftLog, async (store) => {
@@ -82,6 +86,7 @@ export async function joinStore(
     })
   stack.defer(() => rangeDeletionLog?.close())
   const { clusterId, storeId } = await (isPdShared ? waitForAddress(register, context, startupSignal) : register())
+
   if (records) await publishClusterApiVersion(records, apiVersion.name)
   const generationDeps = { engine, placementDriver, logger: context.logger, key: storeGenerationKey, storeId }
   const generation = records && (await StoreGeneration.open({ ...generationDeps, records }))
@@ -90,6 +95,7 @@ export async function joinStore(
     'storage.api-version': apiVersion.name === 'V2' ? 2 : 1,
     'storage.enable-ttl': apiVersion.hasTtl,
   })
+
   return {
     identity: { clusterId, storeId },
     description,

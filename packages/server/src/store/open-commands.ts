@@ -1,15 +1,18 @@
+import { firstKeyFrom, KeyDeleter } from '@stratakv/client/internal'
+import { fetchSafePointServices } from '@stratakv/client/internal/pd-http'
 import { composeTimestamp, type MemoryLockTable } from '@stratakv/core'
+import { rangeDeletionSource } from '@stratakv/core/internal'
 import type { RaftStore } from '@stratakv/raftstore'
-import { ClusterClock, SafePointGuard, Storage } from '@stratakv/storage'
+import { ClusterClock, RangeDeletionGuard, SafePointGuard, Storage } from '@stratakv/storage'
 import { SlowCommandLog } from '@stratakv/tikv-service'
 import type { DestroyRange, WatchLookup } from '../contracts/module.ts'
 import type { Store } from '../contracts/store.ts'
-import type { NodeRuntime } from '../runtime/runtime.ts'
+import { createPdHttpClient, type NodeRuntime } from '../runtime/runtime.ts'
 import { storageOptions } from './api-version.ts'
 import { openAdmission, openLockWaits } from './contention-parts.ts'
+import type { EmbeddedClient } from './embedded-client.ts'
 import type { JoinedStore } from './join-store.ts'
 import type { Replication } from './open-replication.ts'
-import { RangeDeletionGuard } from './range-deletion-guard.ts'
 import type { StoreDeps } from './store-deps.ts'
 
 /** How long a store that is cut off from PD tries to transfer a leader, before the next attempt. */
@@ -21,16 +24,19 @@ export type Commands = Awaited<ReturnType<typeof openCommands>>
 export async function openCommands(
   runtime: NodeRuntime,
   deps: StoreDeps,
-  { identity, apiVersion, rangeDeletionLog }: JoinedStore,
+  joined: JoinedStore,
   raft: Replication,
-  store: () => Store,
+  client: EmbeddedClient,
 ) {
-  const { parts, context, modules, stack, responseQuota, rpc } = runtime
+  const { context, modules, stack, responseQuota, rpc } = runtime
   const { telemetry, config } = context
   const { placementDriver, checksum, embedded } = deps
+  const { identity, apiVersion } = joined
+
   const timeSource = embedded ? { timestamps: async () => composeTimestamp(embedded.unixMs(), 0) } : placementDriver
   const clock = stack.use(new ClusterClock({ clock: context.clock, placementDriver: timeSource }))
   await clock.start()
+
   // `storage.close` does not cancel the commands that wait for a lock or for flow control, so the lock manager and
   // the flow controller close first.
   let storage: Storage | undefined
@@ -38,13 +44,13 @@ export async function openCommands(
   const { admission, flowController } = await openAdmission(runtime, raft.engine)
   const lockDeps = { clock, telemetry, placementDriver, rpc, hasKeyspaces: apiVersion.name === 'V2' }
   const { waiterManager, lockManager } = await openLockWaits(runtime, raft.raftStore, lockDeps)
+
   const safePointGuard = stack.use(new SafePointGuard({ clock, placementDriver }, () => config.current['gc.life-time']))
   const slowCommands = new SlowCommandLog(clock, () => config.current['dashboard.slow-command-threshold'])
   const kv = modules.intercept<'kv', Store['kv']>('kv', raft.raftKv, identity.storeId)
   const isWatched = modules.intercept<'isWatched', WatchLookup>('isWatched', () => false)
-  const hasPdHttp = parts.placementDriver === undefined
-  const guard =
-    rangeDeletionLog && stack.use(new RangeDeletionGuard({ log: rangeDeletionLog, store, hasPdHttp, isWatched }))
+  const guard = openRangeDeletionGuard(runtime, deps, joined, client, isWatched)
+
   storage = new Storage(
     {
       kv,
@@ -67,6 +73,33 @@ export async function openCommands(
   )
   raft.raftStore.setReadGuard(storage.replicaReadGuard)
   return { clock, storage, kv, lockManager, slowCommands, safePointGuard, isWatched, flowController }
+}
+
+function openRangeDeletionGuard(
+  runtime: NodeRuntime,
+  { records, placementDriver }: StoreDeps,
+  { apiVersion, rangeDeletionLog: log }: JoinedStore,
+  client: EmbeddedClient,
+  isWatched: WatchLookup,
+): RangeDeletionGuard | undefined {
+  if (log === undefined || records === undefined) return undefined
+
+  // A custom PD has no HTTP API.
+  const pdHttp = runtime.parts.placementDriver === undefined ? createPdHttpClient(runtime) : undefined
+  const safePointServices = async () => (pdHttp ? fetchSafePointServices(pdHttp) : [])
+  const deleter = runtime.stack.use(
+    new KeyDeleter({
+      hasKeyspaces: apiVersion.name === 'V2',
+      createClient: (keyspace) => client.create({ keyspace, requestSource: rangeDeletionSource }),
+    }),
+  )
+
+  return new RangeDeletionGuard({
+    apiVersion,
+    log,
+    readers: { records, placementDriver, isWatched, safePointServices },
+    deleteKeys: (start, encodedEnd, kinds) => deleter.delete({ start, end: firstKeyFrom(encodedEnd) }, kinds),
+  })
 }
 
 function rangeDestroyer({ raftStore, lockTable }: { raftStore: RaftStore; lockTable: MemoryLockTable }): DestroyRange {

@@ -1,13 +1,11 @@
-import { EnginePoisonedError, KiB, type MethodBinding, MiB } from '@stratakv/core'
+import { type ApiVersion, EnginePoisonedError, KiB, type Logger, type MethodBinding, MiB } from '@stratakv/core'
 import { setImmediate, withComponent } from '@stratakv/core/internal'
-import { PdErrorLog } from '@stratakv/grpc'
 import { openRecordCache } from '@stratakv/mvcc'
 import {
   openWriteBackEngine,
   RaftKv,
   RaftStore,
   RaftstoreError,
-  StoreHeartbeater,
   StoreRemovedError,
   StoreTransport,
   type WriteBackEngineOptions,
@@ -15,7 +13,7 @@ import {
 import { createLoopDelayMonitor } from '@stratakv/telemetry'
 import type { Config } from '../config/keys.ts'
 import { logGcOptions, raftStoreOptions } from '../config/raft-options.ts'
-import type { SafeTsLookup, StoreStatsSource } from '../contracts/module.ts'
+import type { SafeTsLookup } from '../contracts/module.ts'
 import { lazyImports } from '../parts/lazy-imports.ts'
 import { createPart } from '../parts/parts.ts'
 import { createStoreTransport } from '../parts/store-transport.ts'
@@ -41,56 +39,36 @@ function writeBackOptions(capacityBytes: number): WriteBackEngineOptions {
 
 export type Replication = Awaited<ReturnType<typeof openReplication>>
 
-/** Opens the Raft layer, with its transport and its store heartbeats. */
-export async function openReplication(
-  runtime: NodeRuntime,
-  deps: StoreDeps,
-  { identity, description, apiVersion, rangeDeletionLog }: JoinedStore,
-  reportRegions: () => Promise<void>,
-  healthStats: StoreStatsSource,
-) {
-  const { parts, context, modules, stack, budgets, rpc } = runtime
+/** Opens the Raft layer, with its transport and its lock table. */
+export async function openReplication(runtime: NodeRuntime, deps: StoreDeps, { identity, apiVersion }: JoinedStore) {
+  const { parts, context, modules, stack } = runtime
   const { clock, telemetry } = context
-  const { placementDriver, directory } = deps
+  const { directory } = deps
   const config = context.config.current
   const logger = withComponent(context.logger, 'raftstore')
-  const cacheOptions = { maxBytes: budgets.maxRecordCacheBytes, rawVersions: rawVersionKeyRange(apiVersion) }
+
   const disks = await openDisks(runtime, deps)
   const { diskSpaceGuard } = disks
   let raftStore: RaftStore | undefined
   const isOverloaded = () => raftStore?.isOverloaded === true
-  const buffered = directory
-    ? openWriteBackEngine({ engine: deps.engine, clock, isOverloaded }, writeBackOptions(disks.dataDiskBytes))
-    : deps.engine
-  const onCloseError = (error: unknown) => {
-    if (!(error instanceof EnginePoisonedError)) throw error
-    logger.warn('the last writes did not reach the engine; the next start applies them from the Raft log', { error })
-  }
-  if (directory) stack.defer(() => buffered.close().catch(onCloseError))
-  const recordCache =
-    cacheOptions.maxBytes > 0 ? openRecordCache({ engine: buffered, telemetry }, cacheOptions) : undefined
-  const engine = recordCache ?? buffered
+  const { engine, recordCache } = openCaches(runtime, deps, {
+    apiVersion,
+    diskBytes: disks.dataDiskBytes,
+    isOverloaded,
+  })
   const applyRate = await createApplyRate(clock, engine)
   const eventLoop = await createPart(parts, 'eventLoop', context, () => ({
     schedule: (poll: () => void) => void setImmediate(poll),
     monitorDelay: createLoopDelayMonitor,
   }))
+
   // The transport is needed to open the store, but closes before it, so that no message arrives at a closed store.
   stack.defer(() => raftStore?.close())
-  let defaultMethods: readonly MethodBinding[] = []
-  const transportContext = { ...context, ...identity, placementDriver, rpc }
-  const transport = await createPart(parts, 'transport', transportContext, () => {
-    const logger = withComponent(context.logger, 'transport')
-    const created = createStoreTransport({ ...transportContext, logger }, identity, config)
-    defaultMethods = created.methods
-    context.config.onChange((values) => created.setSnapshotRate(values['server.snap-max-write-bytes-per-sec']))
-    return created
-  })
-  const methods = transport.methods ?? defaultMethods
-  modules.claimMethods('part transport', methods)
+  const { transport, methods } = await openTransport(runtime, deps, identity)
   const storeTransport = new StoreTransport(transport, {
     onRejected: (from, error) => logger.warn('rejected a message from another store', { from, error: String(error) }),
   })
+
   raftStore = await RaftStore.open(
     {
       ...context,
@@ -115,24 +93,15 @@ export async function openReplication(
       disks.logDiskBytes,
     ),
   )
+
   context.config.onChange((values) => raftStore.setLogGc(logGcOptions(values, disks.logDiskBytes)))
   const setFlowControl = (values: Config) =>
     raftStore.setFlowControl({ isEnabled: values['storage.flow-control.enable'] })
   setFlowControl(context.config.current)
   context.config.onChange(setFlowControl)
   storeTransport.deliverTo(raftStore)
-  const failed = raftStore.failed.then((error) => {
-    const cause =
-      error instanceof RaftstoreError && error.code === 'RAFTSTORE_REGION_OBSERVER'
-        ? 'a region observer that threw'
-        : 'usually a failed, corrupt or full disk'
-    const hasOwnAdvice =
-      error instanceof StoreRemovedError ||
-      (error instanceof RaftstoreError && error.code === 'RAFTSTORE_OUTDATED_DIRECTORY')
-    const advice = hasOwnAdvice ? '' : `: fix the cause, ${cause}, and restart it`
-    logger.error(`the store has stopped${advice}`, { error: String(error) })
-    return error
-  })
+  const failed = raftStore.failed.then((error) => logFailure(logger, error))
+
   const maxWriteBytes = Math.min(maxHandoverWriteBytes, config['raftstore.raft-entry-max-size'] / 2)
   const lockTable = await createPart(parts, 'lockTable', context, async () =>
     (await lazyImports.lockTable()).createLockTable({ telemetry }, { maxWriteBytes }),
@@ -140,35 +109,70 @@ export async function openReplication(
   raftStore.observe(lockTable.observer)
   for (const part of [engine, deps.raftLog, raftStore, transport, lockTable])
     stack.defer(context.memory.track(() => part.memoryUsage?.() ?? []))
+
   const safeTs = modules.intercept<'safeTs', SafeTsLookup>('safeTs', () => 0n)
   const raftKv = new RaftKv(
     { store: raftStore, diskSpace: diskSpaceGuard, locks: lockTable, safeTs },
     { raftEntryMaxBytes: config['raftstore.raft-entry-max-size'] },
   )
-  const pdLog = new PdErrorLog(withComponent(context.logger, 'pd-client'))
-  const heartbeater = new StoreHeartbeater(
-    {
-      clock,
-      telemetry,
-      logger,
-      pdLog,
-      placementDriver,
-      engine,
-      ...disks,
-      reportRegions,
-      store: raftStore,
-      kv: raftKv,
-      openLoopDelay: eventLoop.monitorDelay?.bind(eventLoop),
-      beforeDataLoss: () => rangeDeletionLog?.markIncomplete(),
-      extraStats: modules.intercept<'storeStats', StoreStatsSource>('storeStats', healthStats),
-    },
-    {
-      heartbeatIntervalMs: config['raftstore.pd-store-heartbeat-tick-interval'],
-      electionTimeoutMs: config['raftstore.raft-base-tick-interval'] * config['raftstore.raft-election-timeout-ticks'],
-      startTimestamp: description.startTimestamp,
-      capacityBytes: config['raftstore.capacity'],
-    },
-  )
-  stack.use(heartbeater)
-  return { engine, recordCache, raftStore, raftKv, diskSpaceGuard, lockTable, heartbeater, pdLog, methods, failed }
+  return { engine, recordCache, raftStore, raftKv, disks, eventLoop, lockTable, methods, failed }
+}
+
+/** Puts the write-back buffer and the record cache in front of the engine. */
+function openCaches(
+  { context, stack, budgets }: NodeRuntime,
+  { engine, directory }: StoreDeps,
+  options: { readonly apiVersion: ApiVersion; readonly diskBytes: number; isOverloaded(): boolean },
+) {
+  const { clock, telemetry } = context
+  const { apiVersion, diskBytes, isOverloaded } = options
+  const logger = withComponent(context.logger, 'raftstore')
+
+  const buffered = directory
+    ? openWriteBackEngine({ engine, clock, isOverloaded }, writeBackOptions(diskBytes))
+    : engine
+  const onCloseError = (error: unknown) => {
+    if (!(error instanceof EnginePoisonedError)) throw error
+    logger.warn('the last writes did not reach the engine; the next start applies them from the Raft log', { error })
+  }
+  if (directory) stack.defer(() => buffered.close().catch(onCloseError))
+
+  const cacheOptions = { maxBytes: budgets.maxRecordCacheBytes, rawVersions: rawVersionKeyRange(apiVersion) }
+  const recordCache =
+    cacheOptions.maxBytes > 0 ? openRecordCache({ engine: buffered, telemetry }, cacheOptions) : undefined
+  return { engine: recordCache ?? buffered, recordCache }
+}
+
+async function openTransport(
+  { parts, context, modules, rpc }: NodeRuntime,
+  { placementDriver }: StoreDeps,
+  identity: JoinedStore['identity'],
+) {
+  const config = context.config.current
+  let defaultMethods: readonly MethodBinding[] = []
+  const transportContext = { ...context, ...identity, placementDriver, rpc }
+  const transport = await createPart(parts, 'transport', transportContext, () => {
+    const logger = withComponent(context.logger, 'transport')
+    const created = createStoreTransport({ ...transportContext, logger }, identity, config)
+    defaultMethods = created.methods
+    context.config.onChange((values) => created.setSnapshotRate(values['server.snap-max-write-bytes-per-sec']))
+    return created
+  })
+
+  const methods = transport.methods ?? defaultMethods
+  modules.claimMethods('part transport', methods)
+  return { transport, methods }
+}
+
+function logFailure(logger: Logger, error: Error): Error {
+  const cause =
+    error instanceof RaftstoreError && error.code === 'RAFTSTORE_REGION_OBSERVER'
+      ? 'a region observer that threw'
+      : 'usually a failed, corrupt or full disk'
+  const hasOwnAdvice =
+    error instanceof StoreRemovedError ||
+    (error instanceof RaftstoreError && error.code === 'RAFTSTORE_OUTDATED_DIRECTORY')
+  const advice = hasOwnAdvice ? '' : `: fix the cause, ${cause}, and restart it`
+  logger.error(`the store has stopped${advice}`, { error: String(error) })
+  return error
 }

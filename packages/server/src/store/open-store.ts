@@ -1,9 +1,8 @@
 import type { MethodBinding } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
-import { PdWorker, type RaftStore, type StoreDescription } from '@stratakv/raftstore'
+import type { RaftStore, StoreDescription } from '@stratakv/raftstore'
 import { deletedRangeFinder } from '@stratakv/storage'
 import { readContext } from '@stratakv/tikv-service'
-import { loadSplitOptions } from '../config/split-keys.ts'
 import { decodeDataChanges } from '../contracts/data-changes.ts'
 import type { InternalStore } from '../contracts/internal-store.ts'
 import type { CountedDirectory } from '../runtime/run-counter.ts'
@@ -12,10 +11,11 @@ import { enableRawWriteCaching } from './api-version.ts'
 import { clientMethods } from './client-methods.ts'
 import { EmbeddedClient } from './embedded-client.ts'
 import { HealthStats } from './health-stats.ts'
-import { joinStore } from './join-store.ts'
+import { type JoinedStore, joinStore } from './join-store.ts'
 import { regionObserverCheck } from './observer-check.ts'
-import { openCommands } from './open-commands.ts'
-import { openReplication } from './open-replication.ts'
+import { type Commands, openCommands } from './open-commands.ts'
+import { openReplication, type Replication } from './open-replication.ts'
+import { PdReporter } from './pd-reporter.ts'
 import type { StoreDeps } from './store-deps.ts'
 
 const appliedWriteCheck = is.having({ changes: is.array })
@@ -35,84 +35,117 @@ export interface OpenStore {
   transferLeaders(): Promise<void>
 }
 
-/** Opens the layers of a store from the bottom up, and runs the modules' `beforeStart` hooks. */
+/**
+ * Opens the layers of a store from the bottom up, and runs the modules' `beforeStart` hooks. The layers close in the
+ * reverse order of their places on the disposal stack.
+ */
 export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<OpenStore> {
   const { context, modules, stack, rpc } = runtime
-  const { placementDriver, records, checksum } = deps
+  const { placementDriver, records } = deps
   const joined = await joinStore(runtime, deps)
+
   const health = stack.use(new HealthStats(runtime, deps))
-  const replication = await openReplication(
-    runtime,
-    deps,
-    joined,
-    async () => pdWorker?.reportAll(),
-    () => ({ ...health.read(store), ...deps.diskFaults() }),
-  )
-  const { raftStore, raftKv, heartbeater, pdLog, recordCache } = replication
-  // The PD worker starts later, but keeps reporting until the ports have closed.
-  let pdWorker: PdWorker | undefined
-  stack.defer(() => pdWorker?.close())
+  const replication = await openReplication(runtime, deps, joined)
+  const { raftStore } = replication
+  const reporter = new PdReporter(runtime, deps, joined, replication, () => ({
+    ...health.read(),
+    ...deps.diskFaults(),
+  }))
   stack.defer(deps.closePorts)
   limitShutdownTime(runtime, raftStore)
-  const { safePointGuard, ...commands } = await openCommands(runtime, deps, joined, replication, () => store)
-  const { storage } = commands
+
+  const clientDeps = { ...context, placementDriver, apiVersion: joined.apiVersion.name, remoteRpc: rpc }
+  const client = new EmbeddedClient(clientDeps, joined.description.address)
+  const commands = await openCommands(runtime, deps, joined, replication, client)
+  health.observe(commands.flowController)
+  const layers = { joined, replication, reporter, commands, client }
+  await prepareToServe(deps, layers)
+
+  const store = createStore(runtime, deps, layers)
+  stack.use(client).attach({ store, methods: () => clientMethods(runtime, store, { isInProcess: true }) })
+  await modules.run('beforeStart', store)
+
+  const methods = [...clientMethods(runtime, store, { isInProcess: false }), ...replication.methods]
+  if (joined.generation) methods.push(joined.generation.method)
+  client.enable()
+  await reporter.start()
+
+  return {
+    store,
+    methods,
+    failed: replication.failed,
+    counted: records &&
+      joined.startCount && {
+        count: joined.startCount,
+        records,
+        tickMs: context.config.current['raftstore.raft-base-tick-interval'],
+        hasFailed: () => raftStore.failure !== undefined,
+        hasJoined: () => raftStore.hasCaughtUp(),
+      },
+    async register(addresses) {
+      const statusAddress = joined.advertisable(addresses.statusAddress)
+      await placementDriver.putStore({ ...joined.description, ...addresses, statusAddress, id: store.storeId })
+      health.startProbes(store)
+      client.ownAddress = addresses.address
+      raftStore.broadcastWakeUp()
+    },
+    transferLeaders() {
+      reporter.heartbeater.reportShutdown()
+      // Leader transfer gets half of the timeout, and in-flight commands get the rest.
+      return raftStore.evictLeaders(context.config.current['server.graceful-shutdown-timeout'] / 2)
+    },
+  }
+}
+
+interface Layers {
+  readonly joined: JoinedStore
+  readonly replication: Replication
+  readonly reporter: PdReporter
+  readonly commands: Commands
+  readonly client: EmbeddedClient
+}
+
+/** Waits for what a command needs from PD: `max_ts` and the GC safe point. */
+async function prepareToServe(
+  { placementDriver }: StoreDeps,
+  { joined, replication, commands }: Layers,
+): Promise<void> {
+  const { raftStore, raftKv, recordCache } = replication
+  const { storage, safePointGuard } = commands
 
   await raftStore.waitForSoleVoterLeaders()
   // The observer is registered only after the single-voter regions have elected their leaders, so that all current
   // leaders share one TSO request to update `max_ts`.
   raftStore.observe(storage.observer)
   if (recordCache) raftStore.observe(deletedRangeFinder(raftKv))
+
   await Promise.all([storage.awaitMaxTsSync(), safePointGuard.start()])
   if (recordCache && joined.apiVersion.rawVersions) enableRawWriteCaching(recordCache, placementDriver)
-  const onError = (error: unknown, regionId?: number) =>
-    pdLog.recordFailure('failed to report to PD', error, { regionId })
-  const loadSplit = { random: context.random, options: () => loadSplitOptions(context.config.current) }
-  // The PD worker reports all regions and runs PD's operators as soon as it is created. It is therefore created after
-  // the `beforeStart` hooks, or earlier if a hook splits a region.
-  const ensurePdWorker = () => {
-    pdWorker ??= new PdWorker(
-      {
-        store: raftStore,
-        placementDriver,
-        clock: context.clock,
-        telemetry: context.telemetry,
-        onError,
-        loadSplit,
-        onReconnected: () => heartbeater.reportNow(),
-      },
-      joined.workerOptions,
-    )
-    return pdWorker
-  }
+}
 
-  let { address } = joined.description
-  const client = stack.use(
-    new EmbeddedClient({
-      ...context,
-      placementDriver,
-      apiVersion: joined.apiVersion.name,
-      remoteRpc: rpc,
-      ownAddress: () => address,
-      store: () => store,
-      methods: () => clientMethods(runtime, store, { isInProcess: true }),
-    }),
-  )
-  const store: InternalStore = {
+/** The store as modules see it. */
+function createStore(runtime: NodeRuntime, deps: StoreDeps, layers: Layers): InternalStore {
+  const { placementDriver, records, checksum } = deps
+  const { joined, replication, reporter, client } = layers
+  const { safePointGuard, ...commands } = layers.commands
+  const { raftStore, raftKv } = replication
+
+  return {
     ...joined.identity,
     ...commands,
     async scanRanges({ context, version, ranges, reverse = false, timeoutMs = 0, signal }, consume) {
       const limits = { maxExecutionDurationMs: context?.maxExecutionDurationMs || timeoutMs, signal }
       const request = { context: Object.assign(readContext(context, version), limits), version, ranges, reverse }
-      return storage.scanRanges(request, consume)
+      return commands.storage.scanRanges(request, consume)
     },
     raftStore,
     raftKv,
-    diskSpaceGuard: replication.diskSpaceGuard,
+    diskSpaceGuard: replication.disks.diskSpaceGuard,
     checksum,
     placementDriver,
     records,
-    pdLog,
-    rpc,
+    pdLog: reporter.log,
+    rpc: runtime.rpc,
     startTimestamp: joined.description.startTimestamp,
     apiVersion: joined.apiVersion,
     generation: joined.generation,
@@ -126,7 +159,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
       return raftStore.views().flatMap(({ isLeader, region }) => (isLeader ? [region] : []))
     },
     get diskSpace() {
-      return heartbeater.diskSpace
+      return reporter.heartbeater.diskSpace
     },
     get client() {
       return client.get()
@@ -146,42 +179,9 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
     },
     async split(region, keys) {
       checkArgument('keys', keys, is.byteArrays)
-      return ensurePdWorker().split(region, keys)
+      return reporter.worker().split(region, keys)
     },
     gcSafePoint: () => safePointGuard.gcSafePoint(),
-  }
-  await modules.run('beforeStart', store)
-  const methods = [...clientMethods(runtime, store, { isInProcess: false }), ...replication.methods]
-  if (joined.generation) methods.push(joined.generation.method)
-  client.enable()
-  // Once the regions are reported, PD can route clients to them.
-  await ensurePdWorker().reportAll()
-  await heartbeater.start()
-
-  return {
-    store,
-    methods,
-    failed: replication.failed,
-    counted: records &&
-      joined.startCount && {
-        count: joined.startCount,
-        records,
-        tickMs: context.config.current['raftstore.raft-base-tick-interval'],
-        hasFailed: () => raftStore.failure !== undefined,
-        hasJoined: () => raftStore.hasCaughtUp(),
-      },
-    async register(addresses) {
-      const statusAddress = joined.advertisable(addresses.statusAddress)
-      await placementDriver.putStore({ ...joined.description, ...addresses, statusAddress, id: store.storeId })
-      health.startProbes(store)
-      address = addresses.address
-      raftStore.broadcastWakeUp()
-    },
-    transferLeaders() {
-      heartbeater.reportShutdown()
-      // Leader transfer gets half of the timeout, and in-flight commands get the rest.
-      return raftStore.evictLeaders(context.config.current['server.graceful-shutdown-timeout'] / 2)
-    },
   }
 }
 
