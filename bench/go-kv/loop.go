@@ -12,9 +12,6 @@ import (
 	"time"
 )
 
-// checksumKeys is the size of the range of one raw-checksum operation.
-const checksumKeys = 1000
-
 // Result is one line of output.
 type Result struct {
 	OpsPerSecond  float64 `json:"opsPerSecond"`
@@ -26,8 +23,6 @@ type Result struct {
 	// LockP50Ms and LockP99Ms are the latencies of acquiring a lock. They are set only for pessimistic transactions.
 	LockP50Ms float64 `json:"lockP50Ms,omitempty"`
 	LockP99Ms float64 `json:"lockP99Ms,omitempty"`
-	// Inserts is the number of new records of a YCSB workload.
-	Inserts int `json:"inserts,omitempty"`
 	// CPUSeconds is the user and system time of all threads of this process during the run.
 	CPUSeconds float64 `json:"cpuSeconds"`
 }
@@ -49,13 +44,8 @@ func keyOf(index int) []byte {
 func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 	run, loadCount := newRowOperation(o, server)
 	isLoad := loadCount > 0
-	workload, err := newYcsbRun(o, server)
-	if err != nil {
-		return Result{}, err
-	}
-	if workload != nil {
-		run, isLoad, loadCount = workload.run, workload.isLoad, o.records
-	} else if run == nil {
+	if run == nil {
+		var err error
 		if run, isLoad, err = newOperation(o, server); err != nil {
 			return Result{}, err
 		}
@@ -73,10 +63,6 @@ func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 			random := rand.New(rand.NewSource(o.seed*1_000_003 + int64(caller)))
 			value := make([]byte, o.valueSize)
 			random.Read(value)
-			ctx := ctx
-			if workload != nil {
-				ctx = workload.workload.InitThread(ctx, caller, o.callers)
-			}
 			for !hasFailed.Load() {
 				index := random.Intn(o.records)
 				if isLoad {
@@ -124,9 +110,6 @@ func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 		MeanBatchSize: server.MeanBatchSize(),
 		CPUSeconds:    cpu,
 	}
-	if workload != nil {
-		result.Inserts = int(workload.inserts.Load())
-	}
 	if locker, ok := server.(Locker); ok {
 		if locks := locker.TakeLockTimes(); len(locks) > 0 {
 			slices.Sort(locks)
@@ -164,20 +147,6 @@ func newOperation(o options, server Server) (run operation, isLoad bool, err err
 			found, err := server.BatchGet(ctx, keys)
 			for at := 0; err == nil && at < len(keys); at++ {
 				err = checkSize(found[at], value)
-			}
-			return 0, err
-		}, false, nil
-	case "raw-checksum":
-		store, ok := server.(*strata)
-		if !ok {
-			return nil, false, fmt.Errorf("%s has no checksums", o.target)
-		}
-		keyCount := min(checksumKeys, o.records)
-		return func(ctx context.Context, index int, _ []byte) (int, error) {
-			start := min(index, o.records-keyCount)
-			sum, err := store.raw.Checksum(ctx, keyOf(start), keyOf(start+keyCount))
-			if err == nil && sum.TotalKvs != uint64(keyCount) {
-				err = fmt.Errorf("the checksum covers %d keys, not %d", sum.TotalKvs, keyCount)
 			}
 			return 0, err
 		}, false, nil

@@ -31,7 +31,7 @@ func main() {
 	flag.StringVar(&o.target, "target", "", "stratakv or etcd")
 	flag.StringVar(&o.address, "address", "", "host:port of PD, or of etcd")
 	flag.BoolVar(&o.v2, "v2", false, "use API V2 for raw keys instead of V1")
-	flag.StringVar(&o.operation, "operation", "", "load, raw-get, raw-put, raw-scan, raw-batch-get, raw-checksum, txn-load, txn-rmw, txn-1pc, txn-two, txn-lock, ycsb-load, ycsb-a to ycsb-f, or rows-load, -get, -scan, -update, -delete or -verify")
+	flag.StringVar(&o.operation, "operation", "", "load, raw-get, raw-put, raw-scan, raw-batch-get, txn-load, txn-rmw, txn-1pc, txn-two, txn-lock, or rows-load, -get, -scan, -update, -delete or -verify")
 	flag.IntVar(&o.callers, "callers", 32, "callers, each with one operation in flight")
 	flag.DurationVar(&o.duration, "duration", 5*time.Second, "duration of the run; a load instead ends when all records are written")
 	flag.DurationVar(&o.warmup, "warmup", 0, "warm-up time before measuring")
@@ -52,9 +52,6 @@ func drive(ctx context.Context, o options) error {
 		return fmt.Errorf("connect to %s at %s: %w", o.target, o.address, err)
 	}
 	defer server.Close()
-	// go-ycsb prints its settings to standard output.
-	output := os.Stdout
-	os.Stdout = os.Stderr
 	if o.warmup > 0 {
 		warmup := o
 		warmup.duration = o.warmup
@@ -66,7 +63,7 @@ func drive(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	return json.NewEncoder(output).Encode(result)
+	return json.NewEncoder(os.Stdout).Encode(result)
 }
 
 func connect(ctx context.Context, o options) (Server, error) {

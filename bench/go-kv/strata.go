@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/log"
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/tikv/client-go/v2/config"
 	tikverr "github.com/tikv/client-go/v2/error"
 	"github.com/tikv/client-go/v2/kv"
 	"github.com/tikv/client-go/v2/metrics"
@@ -47,9 +45,7 @@ func connectStrata(ctx context.Context, address string, v2, onePhase bool) (Serv
 	if v2 {
 		version = kvrpcpb.APIVersion_V2
 	}
-	security := config.NewSecurity(os.Getenv("TLS_CA"), os.Getenv("TLS_CERT"), os.Getenv("TLS_KEY"), nil)
-	config.UpdateGlobal(func(conf *config.Config) { conf.Security = security })
-	raw, err := rawkv.NewClientWithOpts(ctx, []string{address}, rawkv.WithAPIVersion(version), rawkv.WithSecurity(security))
+	raw, err := rawkv.NewClientWithOpts(ctx, []string{address}, rawkv.WithAPIVersion(version))
 	if err != nil {
 		return nil, err
 	}

@@ -3,8 +3,6 @@
  *   STRATA_SYNC_DELAY_US           how much longer each sync takes; 0 only counts
  *   STRATA_SYNC_COUNT_FILE         holds the number of syncs so far, as 8 native-endian bytes, even after a crash
  *   STRATA_READ_DELAY_FILE         holds how many microseconds longer each pread takes, as 8 native-endian bytes
- *   STRATA_SYNC_DELAY_FILE         likewise, how many microseconds each sync takes on top of STRATA_SYNC_DELAY_US
- *   STRATA_ENGINE_RATE_FILE        likewise, a write limit in bytes per second for SST, blob and WAL files; 0: no limit
  *   STRATA_TABLE_BYTES_PER_SECOND  write limit for SST and blob files over all threads; unset or 0: no limit
  *   STRATA_DISK_BYTES              the reported disk size; unset or 0: the real size
  *
@@ -32,8 +30,6 @@ static int64_t disk_bytes;
 
 static _Atomic uint64_t zero;
 static _Atomic uint64_t *read_delay_us = &zero;
-static _Atomic uint64_t *extra_sync_delay_us = &zero;
-static _Atomic uint64_t *engine_bytes_per_second = &zero;
 
 /* Points `number` at the file that the environment variable names, if it is set. */
 static void map_file(const char *variable, _Atomic uint64_t **number) {
@@ -59,8 +55,6 @@ __attribute__((constructor)) static void read_environment(void) {
 
   map_file("STRATA_SYNC_COUNT_FILE", &count);
   map_file("STRATA_READ_DELAY_FILE", &read_delay_us);
-  map_file("STRATA_SYNC_DELAY_FILE", &extra_sync_delay_us);
-  map_file("STRATA_ENGINE_RATE_FILE", &engine_bytes_per_second);
 }
 
 static void sleep_us(uint64_t us) {
@@ -78,7 +72,7 @@ ssize_t pread(int fd, void *bytes, size_t size, off_t offset) { return pread64(f
 
 static void delay_sync(void) {
   atomic_fetch_add(count, 1);
-  sleep_us(sync_delay_us + atomic_load(extra_sync_delay_us));
+  sleep_us(sync_delay_us);
 }
 
 int fsync(int fd) {
@@ -143,20 +137,17 @@ static void throttle_write(size_t bytes, int64_t bytes_per_second) {
   }
 }
 
-static int is_limited_file(int fd, int includes_wal) {
+static int is_limited_file(int fd) {
   char link[32], path[4096];
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
   ssize_t length = readlink(link, path, sizeof path);
   if (length <= 5) return 0;
-  if (includes_wal && memcmp(path + length - 4, ".log", 4) == 0) return 1;
   return memcmp(path + length - 4, ".sst", 4) == 0 || memcmp(path + length - 5, ".blob", 5) == 0;
 }
 
 /* RocksDB writes its files with this function, up to 1 MiB at a time. Tiny writes are not worth the check. */
 ssize_t write(int fd, const void *bytes, size_t size) {
-  int64_t engine_limit = (int64_t)atomic_load(engine_bytes_per_second);
-  int64_t limit = engine_limit > 0 ? engine_limit : table_bytes_per_second;
-  if (limit > 0 && size >= 512 && is_limited_file(fd, engine_limit > 0)) throttle_write(size, limit);
+  if (table_bytes_per_second > 0 && size >= 512 && is_limited_file(fd)) throttle_write(size, table_bytes_per_second);
   return syscall(SYS_write, fd, bytes, size);
 }
 

@@ -57,7 +57,7 @@ export class Clone implements Disposable {
  * Arguments for `env` that unset npm's variables. `npm run bench` passes its npm configuration to child processes in
  * these variables, which would override the clone's own configuration.
  */
-export function unsetNpmEnvArgs(): string[] {
+function unsetNpmEnvArgs(): string[] {
   return Object.keys(process.env)
     .filter((name) => /^npm_/i.test(name))
     .flatMap((name) => ['-u', name])

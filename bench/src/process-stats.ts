@@ -11,12 +11,6 @@ export function cpuMicroseconds(pid: number): number {
   return children.map((child) => cpuMicroseconds(Number(child))).reduce((sum, time) => sum + time, ownTime)
 }
 
-/** User and system time of this process's children that have exited. */
-export function exitedChildrenCpuMicroseconds(): number {
-  const fields = readProc(process.pid, 'stat').split(') ')[1]!.split(' ')
-  return 10_000 * (Number(fields[13]) + Number(fields[14]))
-}
-
 /** Bytes that the process has caused to be written to a disk. */
 export function writtenBytes(pid: number): number {
   return Number(/^write_bytes: (\d+)/m.exec(readProc(pid, 'io'))![1])

@@ -3,13 +3,10 @@
  * benchmarks: helpers to run nodes and other child processes, programs built from pinned modules, and test data that is
  * generated identically in TypeScript and Rust.
  */
-export { regionKey, splitRegions } from './api-mode.ts'
+export { regionKey } from './api-mode.ts'
 export { ChildProgram, type ExitStatus, ProgramFailedError, type ProgramOptions, runProgram } from './child-program.ts'
-export { Credentials } from './credentials.ts'
 export { freePorts } from './free-ports.ts'
 export { buildGo, findGo } from './go-toolchain.ts'
-export { MachineCluster } from './machine-cluster.ts'
-export { poll } from './poll.ts'
 export { commandPath } from './process-startup.ts'
 export { type Data, dataBytes, encodeEntry, maxEntryHeaderBytes, splitmix32, writeEntry } from './raft-engine/data.ts'
 export { raftEngineToolchain } from './raft-engine-toolchain.ts'

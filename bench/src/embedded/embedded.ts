@@ -21,19 +21,7 @@ export const embeddedBench: Bench = {
   summary: '@stratakv/kv on disk against the bare client, lmdb, better-sqlite3 and Deno KV, with every commit synced',
   hasSelectableCases: true,
   comparesBuilds: true,
-  run: (context) =>
-    run(
-      context,
-      100_000,
-      Object.keys(stores).filter((name) => name !== 'stratakv-sqlite'),
-    ),
-}
-
-export const embeddedEnginesBench: Bench = {
-  name: 'embedded-engines',
-  summary: 'the cases of embedded with a million rows: the portable SQLite engine against RocksDB',
-  hasSelectableCases: true,
-  run: (context) => run(context, 1_000_000, ['stratakv-sqlite', 'stratakv']),
+  run,
 }
 
 const operations: readonly Operation[] = ['get', 'list', 'set', 'transaction']
@@ -41,12 +29,8 @@ const callerCounts = [1, 32]
 const tracedCommitCount = 50
 const script = fileURLToPath(new URL('./store-process.js', import.meta.url))
 
-async function run(
-  { report, quick, seed, against, isSelected }: BenchContext,
-  fullKeyCount: number,
-  storeNames: readonly string[],
-): Promise<void> {
-  const [keyCount, roundCount, durationMs, warmupMs] = quick ? [2000, 1, 50, 50] : [fullKeyCount, 5, 1000, 1000]
+async function run({ report, quick, seed, against, isSelected }: BenchContext): Promise<void> {
+  const [keyCount, roundCount, durationMs, warmupMs] = quick ? [2000, 1, 50, 50] : [100_000, 5, 1000, 1000]
   const [importCount, coldCount, warmupCount] = quick ? [2000, 20, 20] : [1_000_000, 500, 10_000]
   const hasCompiler = await hasCommand('c++', '--version')
   const [peers, deno] = [await installPeers(hasCompiler), await installDeno()]
@@ -67,7 +51,7 @@ async function run(
     deno: (await runCommand(deno, ['-V'], '.')).trim(),
   })
   if (!hasCompiler) report.note('No better-sqlite3: it is compiled with a C++ compiler, which is not installed.')
-  const names = storeNames.filter((name) => hasCompiler || name !== 'better-sqlite3')
+  const names = Object.keys(stores).filter((name) => hasCompiler || name !== 'better-sqlite3')
   using clone = against === undefined ? undefined : await Clone.createAndBuild(against)
   const cloneScript = clone?.adopt(script)
   if (against !== undefined) names.splice(1, 0, against)

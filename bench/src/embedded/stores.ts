@@ -34,9 +34,9 @@ type OpenStore = (directory: string, peers: string) => Promise<Store> | Store
 const keyOf = (id: number) => ['users', id]
 const load = (peers: string, name: string) => createRequire(join(peers, 'package.json'))(name)
 
-async function openKv(directory: string, config = {}): Promise<Store> {
+async function openKv(directory: string): Promise<Store> {
   const { open } = await import('@stratakv/kv')
-  const db = await open<User>(directory, { config })
+  const db = await open<User>(directory)
   return {
     get: (id) => db.get(keyOf(id)),
     set: (user) => db.set(keyOf(user.id), user),
@@ -167,8 +167,7 @@ async function openDenoKv(directory: string): Promise<Store> {
 
 /** By `impl`. */
 export const stores = {
-  stratakv: (directory) => openKv(directory),
-  'stratakv-sqlite': (directory) => openKv(directory, { 'storage.engine': 'sqlite' }),
+  stratakv: openKv,
   'bare-client': openClient,
   lmdb: openLmdb,
   'better-sqlite3': openSqlite,

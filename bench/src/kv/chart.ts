@@ -1,5 +1,5 @@
-// Draws docs/benchmarks.svg from results of `bench kv` and `ycsb` with `--json`:
-//   node bench/dist/kv/chart.js bench/results/2026-12-{29-kv,26-ycsb}.jsonl > docs/benchmarks.svg
+// Draws docs/benchmarks.svg from results of `bench kv --json`:
+//   node bench/dist/kv/chart.js bench/results/kv.jsonl > docs/benchmarks.svg
 import { readFileSync } from 'node:fs'
 
 const labels: Readonly<Record<string, string>> = {
@@ -7,21 +7,15 @@ const labels: Readonly<Record<string, string>> = {
   'raw-put': 'Put',
   'txn-1pc': 'Transaction, one-phase commit',
   'txn-rmw': 'Transaction, two-phase commit',
-  a: 'YCSB A, 50% updates',
-  b: 'YCSB B, 5% updates',
-  c: 'YCSB C, reads',
-  d: 'YCSB D, newest records',
-  e: 'YCSB E, scans',
-  f: 'YCSB F, read-modify-write',
 }
 
 const lines = process.argv.slice(2).flatMap((path) => readFileSync(path, 'utf8').trim().split('\n'))
 const results = lines.map((line): { case?: string; ratio?: number; against?: string } => JSON.parse(line))
 const bars = Object.entries(labels).flatMap(([name, label]) =>
   results.flatMap((result) => {
-    const match = new RegExp(`^${name}(?:/(\\d+))?$`).exec(result.case ?? '')
+    const match = new RegExp(`^${name}/(\\d+)$`).exec(result.case ?? '')
     if (match === null || result.against !== 'etcd') return []
-    return { label: match[1] === undefined ? label : `${label}, ${match[1]} callers`, ratio: result.ratio! }
+    return { label: `${label}, ${match[1]} callers`, ratio: result.ratio! }
   }),
 )
 

@@ -8,11 +8,9 @@ export type Operation =
   | 'raw-put'
   | 'raw-scan'
   | 'raw-batch-get'
-  | 'raw-checksum'
   | 'txn-load'
   | 'txn-rmw'
   | 'txn-1pc'
-  | `ycsb-${'load' | 'a' | 'b' | 'c' | 'd' | 'e' | 'f'}`
   | 'txn-two'
   | 'txn-lock'
   | `rows-${'load' | 'get' | 'scan' | 'update' | 'delete' | 'verify'}`
@@ -47,8 +45,6 @@ export interface DriverResult {
   /** For `txn-lock`: the latency of acquiring a pessimistic lock. */
   readonly lockP50Ms?: number
   readonly lockP99Ms?: number
-  /** For YCSB: the number of new records. */
-  readonly inserts?: number
   /** CPU time of all threads of the driver process. */
   readonly cpuSeconds: number
 }
@@ -79,7 +75,6 @@ export async function buildDriver(directory: string): Promise<Driver> {
           ...['-records', `${options.recordCount}`, '-value-size', `${options.valueBytes}`, '-seed', `${options.seed}`],
         ],
         directory,
-        server.driverEnv,
       )
       return JSON.parse(output) as DriverResult
     },

@@ -1,5 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 
+const readyTimeoutMs = 30_000
+
 /** A server that runs as a child process of the benchmark. */
 export interface ServerProcess {
   /** The server's output up to the readiness marker. */
@@ -15,25 +17,17 @@ export interface ServerOptions {
   readonly cwd: string
   /** The readiness marker to wait for in stdout and stderr. */
   readonly readyText: string
-  /** Start-up timeout. Default: 30 seconds. */
-  readonly readyTimeoutMs?: number
-  /**
-   * Runs the command in its own process group, and signals the whole group. Needed for npm, which runs the server as a
-   * child process.
-   */
-  readonly useProcessGroup?: boolean
   /** Added to this process's environment. */
   readonly env?: Readonly<Record<string, string>>
 }
 
 /** Starts a server and resolves when it reports that it is ready. */
 export async function startServer(options: ServerOptions): Promise<ServerProcess> {
-  const { command, args, cwd, useProcessGroup = false, env = {} } = options
+  const { command, args, cwd, env = {} } = options
   const child = spawn(command, args, {
     cwd,
     env: { ...process.env, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
-    detached: useProcessGroup,
   })
   const exited = new Promise<void>((resolve) => child.once('close', () => resolve()))
   const output = await waitForReady(child, options)
@@ -41,15 +35,13 @@ export async function startServer(options: ServerOptions): Promise<ServerProcess
     output,
     pid: child.pid!,
     async stop(signal = 'SIGTERM') {
-      if (child.exitCode === null && child.signalCode === null)
-        process.kill(useProcessGroup ? -child.pid! : child.pid!, signal)
+      if (child.exitCode === null && child.signalCode === null) process.kill(child.pid!, signal)
       await exited
     },
   }
 }
 
 function waitForReady(child: ChildProcess, options: ServerOptions): Promise<string> {
-  const { readyTimeoutMs = 30_000 } = options
   return new Promise((resolve, reject) => {
     let output = ''
     const timer = setTimeout(() => {

@@ -13,8 +13,6 @@ export interface ServerUnderTest extends Pick<ServerProcess, 'stop'> {
   readonly address: string
   /** `storage.api-version`, which clients must match. Default: 1. */
   readonly apiVersion?: 2
-  /** `TLS_CA`, `TLS_CERT` and `TLS_KEY`, if the driver needs a certificate. */
-  readonly driverEnv?: Readonly<Record<string, string>>
 }
 
 /** A server that consists of one process, and possibly its children. */
@@ -38,16 +36,14 @@ export interface StrataOptions {
   readonly build?: BaselineBuild | undefined
   /** Path of a TOML config file. */
   readonly configPath?: string
-  /** `--stores`. Default: one store, in the same process as PD. */
-  readonly storeCount?: number
 }
 
 /** Starts a node on free loopback ports, with its data under `directory`. */
 export async function startStrata(
   directory: string,
-  { profileDirectory, build, configPath, storeCount }: StrataOptions = {},
+  { profileDirectory, build, configPath }: StrataOptions = {},
 ): Promise<SingleProcessServer> {
-  const impl = build?.commit ?? (storeCount === undefined ? 'stratakv' : `stores-${storeCount}`)
+  const impl = build?.commit ?? 'stratakv'
   const profile = profileDirectory === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileDirectory}`]
   const anyPort = '127.0.0.1:0'
   const server = await startServer({
@@ -58,7 +54,6 @@ export async function startStrata(
       ...['server', '--data-dir', join(directory, impl), '--addr', anyPort],
       ...['--pd-addr', anyPort, '--status-addr', anyPort],
       ...(configPath === undefined ? [] : ['--config', configPath]),
-      ...(storeCount === undefined ? [] : ['--stores', `${storeCount}`]),
     ],
     cwd: directory,
     readyText: 'Ctrl-C',

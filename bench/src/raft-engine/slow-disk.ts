@@ -12,17 +12,8 @@ export interface SyncMonitor {
   count(): number
 }
 
-/** The disk of one process, which can be slowed down while it runs. 0 restores its speed. */
-export interface AdjustableDisk {
-  readonly env: Readonly<Record<string, string>>
-  setSyncDelayUs(delayUs: number): void
-  /** Limits the writes of RocksDB, but not those of the Raft log. */
-  setEngineRate(bytesPerSecond: number): void
-}
-
 /** Simulates a slow disk through `LD_PRELOAD`, so that it applies equally to RocksDB, Rust and Node. */
 export interface SlowDisk {
-  adjustable(): AdjustableDisk
   /** Returns a monitor whose environment delays each sync by `delayUs` and counts the syncs. */
   delaySyncs(delayUs: number): SyncMonitor
   /** Returns the environment for processes whose reads from files can be delayed while they run. The delay starts at 0. */
@@ -47,14 +38,6 @@ export async function buildSlowDisk(directory: string): Promise<SlowDisk | undef
   }
 
   return {
-    adjustable() {
-      const [delay, rate] = [sharedNumber(), sharedNumber()]
-      return {
-        env: { LD_PRELOAD: library, STRATA_SYNC_DELAY_FILE: delay.file, STRATA_ENGINE_RATE_FILE: rate.file },
-        setSyncDelayUs: delay.set,
-        setEngineRate: rate.set,
-      }
-    },
     delaySyncs(delayUs) {
       const countFile = join(mkdtempSync(join(directory, 'syncs-')), 'count')
       return {

@@ -20,7 +20,6 @@ export interface StrataStore {
   readonly pid: number
   /** Address of the HTTP status server, which serves `/config`. */
   readonly statusAddress: string
-  readonly dataDirectory: string
   /** Returns the values of the metric's series whose labels contain `label`. */
   metric(name: string, label?: string): Promise<number[]>
 }
@@ -73,7 +72,7 @@ ${extraConfig}`
         const series = lines.filter((line) => line.split(/[{ ]/)[0] === name && line.includes(label))
         return series.map((line) => Number(line.split(' ').at(-1)))
       }
-      stores.push({ pid, statusAddress, metric, dataDirectory: join(directory, name) })
+      stores.push({ pid, statusAddress, metric })
     }
     while ((await voterCount(address)) < storeCount) await new Promise((resolve) => setTimeout(resolve, pollIntervalMs))
     return { target: 'stratakv', impl: build?.commit ?? 'stratakv', address, stop, stores }

@@ -1,5 +1,5 @@
 // Draws docs/scale.svg from results of `bench scale --json`:
-//   node bench/dist/scale/chart.js bench/results/*-scale*.jsonl > docs/scale.svg
+//   node bench/dist/scale/chart.js bench/results/scale.jsonl > docs/scale.svg
 import { readFileSync } from 'node:fs'
 
 const sizeLabels = { '20k': '20,000', '1m': '1 million', '10m': '10 million' }
