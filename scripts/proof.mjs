@@ -1,5 +1,5 @@
-// npm run proof: runs everything that takes hours, on a machine that does nothing else. Writes the results to
-// bench/results, by date. Commit these files when you quote results. The run has
+// npm run proof: runs everything that takes hours, on a machine that does nothing else. It replaces the files in
+// bench/results, and writes the logs of the other steps to proof-logs, which git ignores. The run has
 // - every benchmark at full length,
 // - the long tests with real clients,
 // - thousands of random runs with lost messages, power cuts and failing clusters,
@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const results = join(root, 'bench', 'results')
-const date = new Date().toISOString().slice(0, 10)
+const logs = join(root, 'proof-logs')
 
 /** Runs a command and resolves to its exit code. Standard output goes to `file`, if one is given. */
 function run(command, args, file, env = {}) {
@@ -36,24 +36,24 @@ const outcomes = []
 const built = await run('npm', ['run', '--silent', 'build'])
 if (built !== 0) process.exit(1)
 const { benches } = await import('../bench/dist/registry.js')
-await mkdir(results, { recursive: true })
+await mkdir(logs, { recursive: true })
 for (const { name } of benches) {
-  const kept = join(results, `${date}-${name}.jsonl`)
+  const kept = join(results, `${name}.jsonl`)
   // A run that fails must not replace the results of an earlier one.
-  const partial = `${kept}.partial`
+  const partial = join(logs, `${name}.jsonl`)
   const code = await run(process.execPath, ['bench/dist/main.js', name, '--json'], partial)
   if (code === 0) await rename(partial, kept)
   else await rm(partial, { force: true })
-  outcomes.push({ what: `bench ${name}`, code, file: code === 0 ? `bench/results/${date}-${name}.jsonl` : '' })
+  outcomes.push({ what: `bench ${name}`, code, file: code === 0 ? `bench/results/${name}.jsonl` : '' })
 }
-const clients = `bench/results/${date}-clients.txt`
+const clients = 'proof-logs/clients.txt'
 outcomes.push({
   what: 'clients, long',
   code: await run('npm', ['run', '--silent', 'test:clients', '--', '--long'], join(root, clients)),
   file: clients,
 })
 
-const histories = `bench/results/${date}-client-histories.txt`
+const histories = 'proof-logs/client-histories.txt'
 outcomes.push({
   what: 'histories of clients',
   code: await run(
@@ -68,7 +68,7 @@ outcomes.push({
   file: histories,
 })
 
-const cuts = `bench/results/${date}-raft-log-crashes.txt`
+const cuts = 'proof-logs/raft-log-crashes.txt'
 outcomes.push({
   what: 'crashes of the Raft log',
   code: await run('npx', ['vitest', 'run', 'packages/raft-engine/test/crash'], join(root, cuts), {
@@ -78,7 +78,7 @@ outcomes.push({
   file: cuts,
 })
 
-const clusters = `bench/results/${date}-clusters.txt`
+const clusters = 'proof-logs/clusters.txt'
 outcomes.push({
   what: 'randomized cluster failures',
   code: await run('npx', ['vitest', 'run', 'packages/raftstore/test/cluster/random-clusters'], join(root, clusters), {
@@ -88,7 +88,7 @@ outcomes.push({
   file: clusters,
 })
 
-const groups = `bench/results/${date}-raft-groups.txt`
+const groups = 'proof-logs/raft-groups.txt'
 outcomes.push({
   what: 'Raft groups, each node',
   code: await run('npx', ['vitest', 'run', 'packages/raft/test/group'], join(root, groups), {
@@ -98,21 +98,21 @@ outcomes.push({
   file: groups,
 })
 
-const lives = `bench/results/${date}-sim.txt`
+const lives = 'proof-logs/sim.txt'
 outcomes.push({
   what: 'whole clusters, simulated',
   code: await run('npm', ['run', '--silent', 'sim', '--', '--seconds', '600'], join(root, lives)),
   file: lives,
 })
 
-const plantedBugs = `bench/results/${date}-sim-bugs.txt`
+const plantedBugs = 'proof-logs/sim-bugs.txt'
 outcomes.push({
   what: 'planted bugs are caught',
   code: await run('npm', ['run', '--silent', 'sim', '--', '--bugs'], join(root, plantedBugs)),
   file: plantedBugs,
 })
 
-const fuzzing = `bench/results/${date}-fuzz.txt`
+const fuzzing = 'proof-logs/fuzz.txt'
 outcomes.push({
   what: 'fuzz, 10 million each',
   code: await run('npm', ['run', '--silent', 'fuzz', '--', '--runs', '10000000'], join(root, fuzzing)),

@@ -1,5 +1,7 @@
+import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { formatColumns } from './columns.ts'
+import { describeCommit } from './commit.ts'
 import { benches } from './registry.ts'
 import { createReport } from './report.ts'
 
@@ -57,6 +59,8 @@ async function main(args: string[]): Promise<number> {
   const json = values.json === true
   const report = createReport({
     bench: bench.name,
+    commit: await describeCommit(fileURLToPath(new URL('../..', import.meta.url))),
+    date: new Date().toISOString().slice(0, 10),
     seed,
     quick,
     json,

@@ -50,6 +50,10 @@ export interface Report {
 /** The header fields and output sinks of a report. */
 export interface ReportOptions {
   readonly bench: string
+  /** The measured commit, from `describeCommit`. */
+  readonly commit: string
+  /** The day of the run in UTC, as `YYYY-MM-DD`. */
+  readonly date: string
   readonly seed: number
   readonly quick: boolean
   /** Whether to print JSON lines in addition to the table. */
@@ -68,6 +72,8 @@ export function createReport(options: ReportOptions): Report {
   const cpu = cpus()
   const header = {
     bench,
+    commit: options.commit,
+    date: options.date,
     cpu: cpu[0]?.model.trim() ?? 'unknown',
     cpuCount: cpu.length,
     node: process.version,
@@ -82,7 +88,9 @@ export function createReport(options: ReportOptions): Report {
   return {
     begin(inputs) {
       emitJson({ ...header, inputs })
-      options.writeTable(`${bench}: ${header.cpu} x${header.cpuCount}, Node ${header.node}, seed ${header.seed}`)
+      options.writeTable(
+        `${bench}: ${header.cpu} x${header.cpuCount}, Node ${header.node}, seed ${header.seed}, commit ${header.commit}`,
+      )
       options.writeTable(
         `inputs: ${JSON.stringify(inputs)}${options.quick ? ' (quick run: results are not meaningful)' : ''}`,
       )

@@ -8,6 +8,8 @@ function run(json: boolean): { json: unknown[]; table: string[] } {
   const table: string[] = []
   const report = createReport({
     bench: 'sample',
+    commit: '0123abcd',
+    date: '2026-12-01',
     seed: 7,
     quick: true,
     json,
@@ -40,6 +42,10 @@ describe('report', () => {
       { bench: 'sample', case: 'crc/64B', impl: 'theirs', value: 100, unit: 'ops/s', better: 'higher' },
       { bench: 'sample', case: 'crc/64B', ratio: 2, against: 'theirs', better: 'higher' },
     ])
+  })
+
+  it('names the commit and the date in the header', () => {
+    expect(run(true).json[0]).toMatchObject({ commit: '0123abcd', date: '2026-12-01' })
   })
 
   it('writes no JSON unless asked, and the table either way', () => {

@@ -1,33 +1,34 @@
 // Draws bar charts from the JSON lines in bench/results. They are HTML, so that they fit any width and color scheme.
 import { readFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { base, files, root } from './pages.mjs'
 
-/** The recorded runs, newest first. A file is named `DATE-NAME.jsonl`, and its first line is the header. */
-const runs = files
-  .filter((file) => /^bench\/results\/.*\.jsonl$/.test(file))
-  .map((file) => {
-    const [, date, name] = /^(\d{4}-\d\d-\d\d)-(.+)\.jsonl$/.exec(basename(file))
-    const lines = readFileSync(join(root, file), 'utf8').trim().split('\n').map(JSON.parse)
-    if (lines.some((line) => line.quick)) throw new Error(`${file} has results of a --quick run`)
-    return { ...lines[0], file, date, name, measurements: lines.filter((line) => typeof line.value === 'number') }
-  })
-  .sort((left, right) => right.date.localeCompare(left.date) || left.name.localeCompare(right.name))
+/** The runs in a results file, newest first. Each begins with a header, and later runs are appended. */
+function readRuns(file) {
+  const found = []
+  for (const line of readFileSync(join(root, file), 'utf8').trim().split('\n').map(JSON.parse)) {
+    if (line.case === undefined) found.unshift({ ...line, file, number: found.length + 1, measurements: [] })
+    else if (typeof line.value === 'number') found[0].measurements.push(line)
+  }
+  return found
+}
+
+const runs = files.filter((file) => /^bench\/results\/.*\.jsonl$/.test(file)).flatMap(readRuns)
 
 export const benchmarks = [...new Set(runs.map(({ bench }) => bench))].sort()
 
-/** The Markdown of a benchmark's page: all measurements of its newest results files. */
+/** The Markdown of a benchmark's page: all measurements of its results file. */
 export function resultsPage(bench) {
   const sections = runs
-    .filter((run) => run.bench === bench && run === runs.find(({ name }) => name === run.name))
-    .flatMap(({ name, date, inputs }) => [
-      `## ${name}, ${date}`,
+    .filter((run) => run.bench === bench)
+    .flatMap(({ number, date, inputs }) => [
+      `## Run ${number}, ${date}`,
       `Inputs: ${Object.entries(inputs)
         .map(([key, value]) => `\`${key}\` ${[value].flat().join(', ')}`)
         .join('; ')}.`,
-      `\`\`\`chart\nresults: ${name}\n\`\`\``,
+      `\`\`\`chart\nresults: ${bench}\nrun: ${number}\n\`\`\``,
     ])
-  const introduction = 'Every measurement of the latest run. See the [methods](../../bench/README.md#methods).'
+  const introduction = 'Every recorded measurement. See the [methods](../../bench/README.md#methods).'
   return [`# Benchmark: ${bench}`, introduction, ...sections].join('\n\n')
 }
 
@@ -73,24 +74,21 @@ function drawGroup({ label, bars }, series) {
  * Draws the newest run that has the requested measurements, and throws if there is none.
  *
  * @param {object} chart
- * @param {string} chart.results the name of the results file, without its date and extension
+ * @param {string} chart.results the name of the benchmark
  * @param {Map<string, string>} [chart.cases] labels by case. Default: all cases.
  * @param {Map<string, string>} [chart.series] labels by implementation, ours first. Default: all implementations.
- * @param {boolean} [chart.optional] if the benchmark has never been recorded, say so instead of throwing
+ * @param {number} [chart.run] considers only the run at this position in the file, counted from 1
  * @param {(file: string) => string} linkToFile publishes a file of the repository, and returns its path on the site
  */
-export function drawChart({ results, cases, series, optional, ...unknown }, linkToFile) {
+export function drawChart({ results, cases, series, run: number, ...unknown }, linkToFile) {
   if (Object.keys(unknown).length > 0) throw new Error(`unknown chart fields: ${Object.keys(unknown)}`)
-  const candidates = runs.filter(({ name }) => name === results)
-  if (optional && candidates.length === 0) {
-    return `<p>No run is recorded yet. To measure it, run <code>npm run bench -- ${results}</code>.</p>\n`
-  }
+  const candidates = runs.filter((run) => run.bench === results && (number === undefined || run.number === number))
   for (const run of candidates) {
     const groups = groupsOf(run, { cases, series })
     if (groups === undefined) continue
     const body = groups.map((group) => drawGroup(group, series)).join('')
     const caption = [
-      `<code>npm run bench -- ${run.bench}</code> on ${run.date}: ${escapeHtml(run.cpu)}, ${run.cpuCount} cores, Node ${run.node}.`,
+      `<code>npm run bench -- ${run.bench}</code> on ${run.date}, commit ${run.commit}: ${escapeHtml(run.cpu)}, ${run.cpuCount} cores, Node ${run.node}.`,
       groups.length > 1 ? 'Each group has its own scale.' : '',
       body.includes('ours worse') ? 'Orange: a baseline is better.' : '',
       cases ? `<a href="${base}benchmarks/${run.bench}.html">All results</a> ·` : '',
@@ -98,5 +96,5 @@ export function drawChart({ results, cases, series, optional, ...unknown }, link
     ]
     return `<figure class="chart" v-pre>${body}<figcaption>${caption.join(' ')}</figcaption></figure>\n`
   }
-  throw new Error(`no file bench/results/*-${results}.jsonl has the cases and series of this chart`)
+  throw new Error(`no run in bench/results/${results}.jsonl has the cases and series of this chart`)
 }

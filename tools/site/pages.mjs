@@ -136,10 +136,7 @@ export function sidebars(benchmarks) {
     '/architecture': conceptSidebar,
     '/concepts/': conceptSidebar,
     '/benchmarks/': [
-      ...group('Benchmarks', [
-        item('docs/benchmarks/README.md', 'Overview'),
-        item('bench/README.md', 'Goals and methods'),
-      ]),
+      ...group('Benchmarks', [item('docs/benchmarks/README.md', 'Overview'), item('bench/README.md', 'Methods')]),
       ...group('All results', results),
     ],
     '/packages/': [
