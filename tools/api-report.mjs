@@ -68,7 +68,9 @@ function withoutRepeats(code, shown) {
 
 /** @returns {Promise<Map<string, string>>} the content of each report, by file name */
 async function createReports(scratch) {
-  const libraries = (await readPublished()).filter((each) => entriesOf(each).length > 0)
+  // The messages of proto are generated, so its .proto files already show how they change.
+  const hasReport = (library) => library.manifest.name !== '@stratakv/proto' && entriesOf(library).length > 0
+  const libraries = (await readPublished()).filter(hasReport)
   const [first, ...others] = libraries.flatMap(entriesOf)
   // One program for all entry points, so that each declaration file is parsed once.
   const additionalEntryPoints = others.map(({ path }) => path)
