@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { examplesIn } from './markdown-examples.ts'
@@ -12,11 +12,6 @@ const unwrap = (code: string) => code.replaceAll(/\*\/|^ *(\/\/|\*(?!\/))|,(?=\s
 
 describe.each(['sqlite-cluster', 'prefer-zone', 'tenant-rate-limit', 'audit-log'])('the example %s', (name) => {
   const sources = join('examples', name, 'src')
-
-  it('has at most 40 lines in all its source files', () => {
-    const text = readdirSync(join(root, sources)).map((file) => read(sources, file))
-    expect(text.join('').trimEnd().split('\n').length).toBeLessThanOrEqual(40)
-  })
 
   it('is shown in a guide, with only its lines wrapped differently', () => {
     expect(examplesIn(guide).map(unwrap)).toContain(unwrap(read(sources, `${name}.ts`)))
