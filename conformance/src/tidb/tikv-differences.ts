@@ -1,7 +1,7 @@
 import { quote } from './column-types.ts'
 import { type Expression, isChoice, type Kind, withArguments } from './random-expression.ts'
 
-// The calls whose results differ between a store and TiDB itself. docs/guides/tidb.md lists them for users.
+// The calls whose results differ between a store and TiDB itself. docs/reference/tidb.md lists them for users.
 //
 // No rule sees the result of the store. It predicts that result, either as a value or as another expression for TiDB to
 // evaluate, and a difference is explained only if the store has returned exactly that.

@@ -196,7 +196,7 @@ describe('as TiDB, and unlike TiKV', () => {
   })
 })
 
-// docs/guides/tidb.md has this table for users.
+// docs/reference/tidb.md has this table for users.
 describe('unlike TiDB', () => {
   const asReal = (value: string) => call('CastStringAsReal', double, text(value))
   const third = call('DivideDecimal', { ...decimal, decimal: 4 }, asDecimal('1'), asDecimal('3'))
