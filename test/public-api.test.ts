@@ -42,7 +42,8 @@ it('guides and READMEs of public packages name no function or class that users c
   )
   // The first is an RPC, and the second appears in a sample profile.
   const hidden = new Set(declared.filter((name) => !reported.has(name) && !['RawScan', 'burnCpu'].includes(name)))
-  const pages = filesMatching('README.md', 'docs/guides', 'docs/implement', 'packages/*/README.md', 'wasm/README.md')
+  const sections = ['docs/guides', 'docs/implement', 'docs/reference']
+  const pages = filesMatching('README.md', ...sections, 'packages/*/README.md', 'wasm/README.md')
   const mentions = pages
     .filter((path) => !read(path).includes('> **Internal.**'))
     .flatMap((path) => [...read(path).matchAll(/`(\w+)`/g)].map(([, name]) => ({ path, name: name! })))

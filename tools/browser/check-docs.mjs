@@ -146,12 +146,13 @@ async function search(page, words) {
   return page.locator('.VPLocalSearchBox a.result').evaluateAll((links) => links.map((link) => link.href))
 }
 
-/** The sidebar must list every guide and concept, and lead to one. */
+/** The sidebar must list every guide, concept and page of docs/reference, and lead to one. */
 async function checkNavigation(page, fail) {
   await open(page, 'guides/getting-started.html')
   const sidebar = page.locator('.VPSidebar')
   const listed = await sidebar.locator('a').evaluateAll((links) => links.map((link) => link.href))
-  for (const file of files.filter((each) => isPage(each) && /^docs\/(guides|concepts|implement)\//.test(each))) {
+  const sections = /^docs\/(guides|concepts|implement|reference)\//
+  for (const file of files.filter((each) => isPage(each) && sections.test(each))) {
     if (!listed.includes(site + linkTo(file).slice(1))) fail(`the sidebar lacks ${file}`)
   }
   const menu = page.getByRole('button', { name: 'Menu' })

@@ -130,11 +130,13 @@ export function sidebars(benchmarks) {
     ...itemsOf('docs/concepts', concepts),
     ...unlisted('docs/concepts', concepts),
   ])
-  const conceptSidebar = [...conceptGroup, ...group('Reference', itemsOf('docs', references))]
+  const referenceGroup = group('Reference', [...itemsOf('docs', references), ...unlisted('docs/reference', [])])
+  const conceptSidebar = [...conceptGroup, ...referenceGroup]
   return {
     ...readReference().sidebars,
     '/architecture': conceptSidebar,
     '/concepts/': conceptSidebar,
+    '/reference/': conceptSidebar,
     '/benchmarks/': [
       ...group('Benchmarks', [item('docs/benchmarks/README.md', 'Overview'), item('bench/README.md', 'Methods')]),
       ...group('All results', results),
