@@ -172,14 +172,17 @@ export class IncrementalScanRunner {
   async #read(subscription: Subscription, snapshot: KvSnapshot): Promise<void> {
     const scan = this.#openScan(subscription.request, snapshot)
     if (scan === undefined) return
+
     try {
       let timeSliceStart = this.#deps.clock.now()
       while (!subscription.isEnded) {
         const rows = await scan.next()
         if (rows === undefined) return
+
         const readBytes = rows.reduce((sum, row) => sum + rowBytes(row), 0)
         this.#deps.metrics.addScanBytes(readBytes)
         subscription.onScanRows(rows)
+
         timeSliceStart = await this.#limiter.throttle(timeSliceStart, readBytes)
         if (subscription.queue.isFull) await this.#waitForSubscriber(subscription.queue)
       }

@@ -165,6 +165,7 @@ export class ResolvedTimestamps implements RegionObserver {
     const { placementDriver, leaders, writes } = this.#deps
     const timestamp = await placementDriver.timestamps(1)
     if (this.#isClosed) return
+
     const candidates: Candidate[] = []
     // Update max_ts and look up the in-flight writes without yielding, so that any write that starts later gets a
     // higher timestamp.
@@ -177,8 +178,10 @@ export class ResolvedTimestamps implements RegionObserver {
       const maxResolvedTs = minLockTs === undefined || minLockTs > timestamp ? timestamp : minLockTs
       candidates.push({ tracked, version: tracked.region.epoch.version, maxResolvedTs })
     }
+
     await this.#scanning
     await leaders.awaitApplied()
+
     const unconfirmed: { readonly candidate: Candidate; readonly view: LeaderView }[] = []
     const advanced: ResolvedRegion[] = []
     for (const candidate of candidates) {
@@ -189,6 +192,7 @@ export class ResolvedTimestamps implements RegionObserver {
     }
     this.#notify(advanced)
     if (unconfirmed.length === 0) return
+
     const confirmed = await leaders.confirm(unconfirmed.map(({ view }) => view))
     const advancedAfterConfirmation: ResolvedRegion[] = []
     for (const { candidate } of unconfirmed) {

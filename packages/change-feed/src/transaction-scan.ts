@@ -74,6 +74,7 @@ export class TransactionScan implements ChangeScan {
       yield* wait(locks.seekToFirst())
     }
     if (!locks.valid && !this.#hasWrites) return undefined
+
     const rows: ChangeRow[] = []
     this.#arena = new RowArena(maxPageBytes)
     let pageBytes = 0
@@ -81,6 +82,7 @@ export class TransactionScan implements ChangeScan {
       if (this.#hasWrites && !writes.hasRecord)
         this.#hasWrites = yield* wait(this.#isKeyDone ? writes.skipKey() : writes.refill())
       if (!locks.valid && !this.#hasWrites) break
+
       if (this.#hasWrites && writes.isAtNextKey()) writes.enterKey()
       const isLock = locks.valid && (!this.#hasWrites || writes.compareKey(locks.key) >= 0)
       if (!isLock) {
@@ -91,6 +93,7 @@ export class TransactionScan implements ChangeScan {
           continue
         }
       }
+
       const row = yield* isLock ? this.#readLock() : this.#readVersion()
       if (row === undefined) continue
       rows.push(row)
