@@ -18,6 +18,7 @@ export function coprocessorMetrics(telemetry: Telemetry) {
     telemetry.histogram({ name: `tikv_coprocessor_${name}`, help, labels, buckets: exponential(0.0005, 20) })
   const counter = (name: string, help: string, labels: string[] = []) =>
     telemetry.counter({ name: `tikv_coprocessor_${name}`, help, labels })
+
   const duration = seconds('request_duration_seconds', 'Duration of coprocessor requests.')
   const handling = seconds('request_handle_seconds', 'Duration of coprocessor requests after their snapshot was ready.')
   const waiting = seconds('request_wait_seconds', 'Time that coprocessor requests waited for a snapshot.', [
@@ -30,6 +31,7 @@ export function coprocessorMetrics(telemetry: Telemetry) {
     labels: ['req'],
     buckets: exponential(1, 22),
   })
+
   const responseBytes = counter('response_bytes', 'Total size of coprocessor responses.')
   const executors = counter('executor_count', 'Executors of coprocessor requests, by type.', ['type'])
   const errors = counter('request_error', 'Failed coprocessor requests, by reason.', ['reason'])
@@ -43,6 +45,7 @@ export function coprocessorMetrics(telemetry: Telemetry) {
     help: 'Coprocessor requests that were too large for the event loop, and went to a worker process.',
     labels: [],
   })
+
   return {
     recordWorkerRequest: (): void => workerRequests.add(1),
     recordCacheHit: (): void => cacheHits.add(1),

@@ -98,18 +98,21 @@ export function coprocessor(): Module<void> {
         const version = request.startTs || task.startTs
         const timeoutMs = config.current['server.end-point-request-max-handle-duration']
         const options = { context, version, ranges: task.ranges, reverse: task.reverse, timeoutMs, signal }
+
         let openedScan: RangeScan | undefined
         let waitMs = 0
         // Only a TiDB that keeps the range of a page with its rows enables the cache for one.
         const usesCache = request.isCacheEnabled && task.executors !== undefined
         const versionBase = versions.base
         let cacheLastVersion = 0
+
         try {
           const result = await store.scanRanges(options, async (scan) => {
             waitMs = clock.now() - startedAt
             const appliedIndex = usesCache ? await scan.appliedIndex() : undefined
             if (appliedIndex !== undefined) cacheLastVersion = versionBase + appliedIndex
             if (cacheLastVersion > 0 && cacheLastVersion === request.cacheIfMatchVersion) return undefined
+
             openedScan = scan
             const finished = await run(scan)
             // It has just been copied, and will be again when it is sent.
@@ -120,10 +123,12 @@ export function coprocessor(): Module<void> {
             metrics.recordCacheHit()
             return Response.create({ isCacheHit: true, cacheLastVersion })
           }
+
           const { data, range, isVolatile } = result
           const totalMs = clock.now() - startedAt
           const { pairCount, pairBytes } = counts()!
           metrics.recordSuccess(task, { waitMs, totalMs, keyCount: pairCount, responseBytes: data.length })
+
           const execDetailsV2 = ExecDetailsV2.create({
             timeDetail: TimeDetail.create({
               waitWallTimeMs: Math.round(waitMs),

@@ -49,6 +49,7 @@ export function parseJsonPath(bytes: Uint8Array, hasRanges: boolean): JsonPath {
       `Invalid JSON path expression. The error is around character position ${at}.`,
     )
   if (at === 0) throw invalid()
+
   const parseKey = (key: string) => {
     try {
       return bytesOf(key.startsWith('"') ? JSON.parse(key) : key)
@@ -56,6 +57,7 @@ export function parseJsonPath(bytes: Uint8Array, hasRanges: boolean): JsonPath {
       throw invalid()
     }
   }
+
   const parseLeg = ([whole, key, from, to]: RegExpExecArray): Leg => {
     if (key !== undefined) return key === '*' ? { kind: 'all-members' } : { kind: 'member', key: parseKey(key) }
     if (from === undefined) return { kind: whole.startsWith('[') ? 'all-elements' : 'descendants' }
@@ -64,6 +66,7 @@ export function parseJsonPath(bytes: Uint8Array, hasRanges: boolean): JsonPath {
     if (isReversed || (!hasRanges && (first < 0 || to !== undefined))) throw invalid()
     return { kind: to === undefined ? 'element' : 'range', first, last }
   }
+
   const legs: Leg[] = []
   for (; at < text.length; at = legPattern.lastIndex) {
     legPattern.lastIndex = at
@@ -72,6 +75,7 @@ export function parseJsonPath(bytes: Uint8Array, hasRanges: boolean): JsonPath {
     legs.push(parseLeg(match))
   }
   if (legs.at(-1)?.kind === 'descendants') throw invalid()
+
   return { legs, selectsMany: legs.some(({ kind }) => kind !== 'member' && kind !== 'element') }
 }
 
@@ -82,10 +86,12 @@ export function selectJson(document: Json, { legs }: JsonPath): Json[] {
     checkDepth(depth)
     const leg = legs[position]
     if (leg === undefined) return void found.push(json)
+
     const count = countOf(json)
     const visitChildren = (first: number, last: number, next: number) => {
       for (let index = first; index <= last && index < count; index++) visit(childAt(json, index), next, depth + 1)
     }
+
     if (leg.kind === 'member') {
       const member = memberOf(json, leg.key)
       if (member !== undefined) visit(member, position + 1, depth + 1)
@@ -103,6 +109,7 @@ export function selectJson(document: Json, { legs }: JsonPath): Json[] {
       visit(json, position + 1, depth + 1)
     }
   }
+
   visit(document, 0, 0)
   return found
 }
@@ -113,11 +120,13 @@ export type JsonEdit = { readonly kind: 'set' | 'insert'; readonly value: Json }
 /** Returns a changed copy. Nothing changes if the parent of the path's last leg is missing. The path must select one value. */
 export function editJson(document: Json, { legs }: JsonPath, edit: JsonEdit): Json {
   const added = edit.kind === 'remove' ? undefined : edit.value
+
   /** Returns `undefined` to remove the value. */
   const rewrite = (json: Json, position: number): Json | undefined => {
     checkDepth(position)
     const leg = legs[position]
     if (leg === undefined) return edit.kind === 'insert' ? json : added
+
     const addedHere = position === legs.length - 1 ? added : undefined
     if (leg.kind === 'member') {
       const old = memberOf(json, leg.key)
@@ -126,11 +135,13 @@ export function editJson(document: Json, { legs }: JsonPath, edit: JsonEdit): Js
       const others = membersOf(json).filter(([key]) => compareBytes(key, leg.key) !== 0)
       return jsonObject(member === undefined ? others : [...others, [leg.key, member]])
     }
+
     const { first } = leg as Extract<Leg, { first: number }>
     if (json.type !== jsonType.array) {
       if (first === 0) return rewrite(json, position + 1) ?? json
       return addedHere === undefined ? json : jsonArray([json, addedHere])
     }
+
     const elements = childrenOf(json)
     const index = first < 0 ? elements.length + first : first
     const old = elements[index]
@@ -139,5 +150,6 @@ export function editJson(document: Json, { legs }: JsonPath, edit: JsonEdit): Js
     if (element === undefined) return jsonArray(elements.toSpliced(index, 1))
     return jsonArray(old === undefined ? [...elements, element] : elements.with(index, element))
   }
+
   return rewrite(document, 0) ?? document
 }

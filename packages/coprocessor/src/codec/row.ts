@@ -217,11 +217,13 @@ export class IndexRow implements Row {
         return at < 0 ? cell.set(flag.int, this.#key, 1, 9) : cell.set(flag.int, this.#value, at, at + 8)
       }
     }
+
     const stored = () => {
       const { keyOffsets, handleOffsets } = layout()
       if (offset < keyOffsets.length) return cell.parse(this.#key, keyOffsets[offset]!)
       return cell.parse(this.#value, handleOffsets[offset - keyOffsets.length] ?? this.#value.length)
     }
+
     if (column.pkHandle && this.#hasIntHandle) {
       const wrongFlag = isUnsigned(column) ? flag.int : flag.uint
       return () => {
@@ -231,6 +233,7 @@ export class IndexRow implements Row {
         return cell.flag === wrongFlag ? flipSign(cell, this.#handle) : cell
       }
     }
+
     // The key holds only the sort key of a string. The value has what is needed to restore it.
     if (valueTypeOf(column) !== 'string' || column.collation >= 0 || column.collation === binaryCollation) return stored
     const isPadding = paddingCollations.includes(column.collation)
@@ -239,6 +242,7 @@ export class IndexRow implements Row {
       const { restored, isClustered } = layout()
       const hasSpaceCount = isClustered && isPadding
       if (restored < 0 || (hasSpaceCount && !keepsSpaces) || stored().flag === flag.null) return stored()
+
       findInFormat2(
         cell,
         this.#value,
@@ -249,6 +253,7 @@ export class IndexRow implements Row {
       )
       if (cell.flag === flag.null) return stored()
       if (!hasSpaceCount) return cell
+
       const count = Number(cell.int())
       if (count < 0 || count > 0xffff) throw malformed(`an index entry has ${count} trailing spaces`)
       if (count === 0) return stored()
@@ -283,10 +288,12 @@ function indexLayout(cell: Cell, key: Uint8Array, value: Uint8Array): IndexLayou
     isClustered: false,
   }
   if (value.length <= 9) return layout
+
   const end = value.length - value[0]!
   if (end < 1) throw malformed('an index value is truncated')
   layout.intHandle = value[0]! >= 8 ? end : -1
   layout.isClustered = value[0]! < 2 && value[1] === indexValueTag.version
+
   let at = layout.isClustered ? 3 : 1
   if (at < end && value[at] === indexValueTag.commonHandle) {
     const handleEnd = at + 3 + ((value[at + 1]! << 8) | value[at + 2]!)

@@ -68,6 +68,7 @@ function exactSum({ args, field }: Call): () => Accumulator {
     /** Integers are added here as long as the sum is exact. */
     let small = 0
     let total: Decimal = zeroDecimal
+
     return {
       add() {
         const value = get()

@@ -78,6 +78,7 @@ function* sampleRows(spec: AnalyzeColumnsReq, loop: ScanLoop, random: Random): S
   const visit = (pair: Pair) => {
     row.load(pair)
     if (loop.pairCount <= spec.sketchSize) loop.scan.charge(groups.length * hashBytes)
+
     let rowBytes = 0
     // A request can repeat a large column many times.
     const countCopy = (bytes: number) => {
@@ -87,6 +88,7 @@ function* sampleRows(spec: AnalyzeColumnsReq, loop: ScanLoop, random: Random): S
       loop.scan.charge(rowBytes)
       loop.scan.charge(-rowBytes)
     }
+
     const values = columns.map(({ read, collation }) => {
       const cell = read()
       writer.cell(cell)
@@ -96,6 +98,7 @@ function* sampleRows(spec: AnalyzeColumnsReq, loop: ScanLoop, random: Random): S
       writer.string(collation.key(cell.string()))
       return { datum, identity: writer.take() }
     })
+
     for (const group of statistics) {
       for (const offset of group.offsets) {
         group.size += values[offset]!.datum.length - 1
@@ -106,6 +109,7 @@ function* sampleRows(spec: AnalyzeColumnsReq, loop: ScanLoop, random: Random): S
       else group.sketch.add(writer.view())
       writer.length = 0
     }
+
     if (sampler === undefined && randomFraction(random) >= sampleRate) return true
     const sample = { row: values.map(({ datum }) => datum), weight: 0 }
     loop.scan.charge(sizeOf(sample))

@@ -14,6 +14,7 @@ export function checksumTask({ data, ranges }: Request, crc: Checksum): Task {
   if (algorithm !== crc64Xor) throw unsupported(`the checksum algorithm ${algorithm}`)
   // After a restore into a table with another ID, the checksum is that of the keys with their old prefix.
   const { oldPrefix = emptyBytes, newPrefix = emptyBytes } = rule ?? {}
+
   return {
     kind: 'checksum_table',
     startTs: startTsFallback,
@@ -29,6 +30,7 @@ export function checksumTask({ data, ranges }: Request, crc: Checksum): Task {
         totalBytes += pair.length
         return true
       }
+
       yield* loop.run({ visit, workPerPair: 50 + oldPrefix.length })
       return { data: ChecksumResponse.encode({ checksum, totalKvs: loop.pairCount, totalBytes }) }
     },

@@ -187,6 +187,7 @@ export class DagTask implements Task {
     const last = this.#last
     const { outputOffsets } = this.#dag
     const name = last === undefined ? 'limit' : nameOf(last)
+
     if (name === 'hash_aggr' || name === 'stream_aggr') {
       const spec = required(last!.aggregation, 'the aggregation')
       const sink = new AggregationSink(spec, name === 'stream_aggr', outputOffsets, compiler, output)
@@ -196,6 +197,7 @@ export class DagTask implements Task {
         output.encode = chunkEncoder(sink.fields, compiler.evaluation)
       return sink
     }
+
     const readers = outputOffsets.map((offset) => compiler.column(offset))
     const writeRow = () => {
       for (const read of readers) {
@@ -203,6 +205,7 @@ export class DagTask implements Task {
         output.checkRowSize()
       }
     }
+
     if (name === 'top_n') return new TopNSink(required(last!.topN, 'the TopN'), compiler, output, writeRow)
     if (name !== 'limit') throw malformed('only the first executor can be a scan')
     const add = (): undefined => {

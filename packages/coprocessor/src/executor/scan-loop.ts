@@ -75,26 +75,31 @@ export class ScanLoop {
     const pair = new Pair()
     // Building the plan was a step of its own.
     endStep()
+
     for (let count = firstBatchCount; ; ) {
       const startedAt = this.clock.now()
       const batch = yield* wait(this.scan.nextBatch(Math.min(count, visitor.wantedCount?.() ?? count)))
       this.readMs += this.clock.now() - startedAt
       this.batchCount++
       if (batch.count === 0) return
+
       const bytesBefore = this.pairBytes
       for (let index = 0; index < batch.count; index++) {
         pair.moveTo(batch, index)
         const valueBytes = pair.valueEnd - pair.valueStart
         this.pairCount++
         this.pairBytes += pair.keyEnd - pair.keyStart + valueBytes
+
         const outcome = visitor.visit(pair)
         if (outcome === false) return
         if (outcome !== true) yield* this.runWithPauses(outcome)
+
         this.#work += endStep() + workPerPair * (1 + (valueBytes >> 8))
         if (this.#work < workPerPauseCheck) continue
         this.#work = 0
         yield* wait(this.scan.pause())
       }
+
       const fittingCount = Math.ceil((maxBatchBytes * batch.count) / (this.pairBytes - bytesBefore + 1))
       const timelyCount = Math.ceil((this.#targetBatchMs * batch.count) / (this.clock.now() - startedAt))
       count = Math.min(2 * count, maxBatchCount, fittingCount, Math.max(minTimedBatchCount, timelyCount))

@@ -108,6 +108,7 @@ function weighted(
         if (order !== 0 || weight < 0) return order
       }
     },
+
     key(text) {
       const reader = new WeightReader(table, text)
       const weights: number[] = []
@@ -116,6 +117,7 @@ function weighted(
     },
     likeClass: like(table),
   })
+
   return () => (collation ??= create(loadTable(name)))
 }
 

@@ -74,12 +74,14 @@ function convertToNumber<To>(
     evaluation.incorrectValue(typeName, formatJson(value))
     return conversions.int(0)
   }
+
   const literal = (bytes: Uint8Array) => {
     if (bytes.subarray(0, -8).every((byte) => byte === 0))
       return conversions.int(toInt(bytes.subarray(-8).reduce((high, byte) => (high << 8n) | BigInt(byte), 0n)))
     evaluation.incorrectValue('BINARY', textOf(bytes))
     return conversions.int(intRange.maxUnsigned)
   }
+
   // The value of a correlated column is a constant too, but only a literal is unsigned.
   const isLiteral = source.isConstant && isBinary(source.field) && isUnsigned(source.field)
   return convert(source, 'int', { ...conversions, string: isLiteral ? literal : conversions.string, json })
@@ -147,6 +149,7 @@ export function intGetter(source: Operand, asUnsigned: boolean, evaluation: Eval
         code: mysqlError.wrappedToSigned,
         message: 'Cast to signed converted a large integer to its negative complement',
       }
+
   const clamp = (value: bigint, isUnsignedRange: boolean): Int => {
     const [min, max] = isUnsignedRange ? [0n, intRange.maxUnsigned] : [intRange.min, intRange.max]
     return toInt(value < min ? min : value > max ? max : value)
@@ -156,6 +159,7 @@ export function intGetter(source: Operand, asUnsigned: boolean, evaluation: Eval
     if (!fitsInt(rounded, asUnsigned)) evaluation.overflowed(typeName, formatDecimal(value), 'DECIMAL')
     return clamp(rounded, asUnsigned)
   }
+
   return convertToNumber<Int>(source, evaluation, 'INTEGER', {
     int: (value) => value,
     decimal,

@@ -42,11 +42,13 @@ function inList(type: ScalarType): ScalarFunction {
     const [subject, ...list] = call.args
     const get: Getter = getterAs(subject!, type)
     const compare = comparatorOf(type, call.field.collate)
+
     // The equality of JSON numbers is not transitive, so they cannot be searched in order.
     const isSearched = (item: Operand) => item.isConstant && type !== 'json'
     const constants = list.filter(isSearched).map((item) => getterAs(item, type)())
     const sorted = (constants.filter((value) => value !== null) as Value[]).sort(compare)
     const others = list.filter((item) => !isSearched(item)).map((item): Getter => getterAs(item, type))
+
     return () => {
       const value = get()
       if (value === null) return null
@@ -57,6 +59,7 @@ function inList(type: ScalarType): ScalarFunction {
         if (order > 0) low = middle + 1
         else high = middle
       }
+
       let result = sorted.length < constants.length ? null : 0
       for (const other of others) {
         const item = other()

@@ -52,12 +52,14 @@ export function strict<const Types extends readonly ScalarType[], Result extends
   return define(types.length, result, (call) => {
     const getters = types.map((type, index): Getter => getterAs(call.args[index]!, type))
     const [first, second] = getters as [Getter, Getter]
+
     if (types.length === 1) {
       return () => {
         const value = first()
         return value === null ? null : run(value, call)
       }
     }
+
     if (types.length === 2) {
       return () => {
         const left = first()
@@ -65,6 +67,7 @@ export function strict<const Types extends readonly ScalarType[], Result extends
         return left === null || right === null ? null : run(left, right, call)
       }
     }
+
     return () => {
       const values = allValues(getters)
       return values === null ? null : run(...values, call)
