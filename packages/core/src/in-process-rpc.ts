@@ -242,6 +242,7 @@ class UnaryCall extends CallSignal implements RpcCall, InFlightCall {
         unregister()
         reject(error)
       }
+
       server.calls.set(this, rpc)
       if (timeoutMs !== undefined) timer = clock.after(timeoutMs, () => this.terminate(deadlineExceeded(timeoutMs)))
       signal?.addEventListener('abort', onAbort)
@@ -253,6 +254,7 @@ class UnaryCall extends CallSignal implements RpcCall, InFlightCall {
         },
         (error) => this.#reject?.(toStatusError(error)),
       )
+
       // Before it returned its promise, the handler may have aborted the caller's signal or closed the server.
       if (signal?.aborted) onAbort()
       else if (server.isClosed) this.terminate(serverClosedError(server.address))

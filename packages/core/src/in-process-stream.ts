@@ -184,11 +184,13 @@ class Pipe<T> {
       if (deliveredCount >= this.#queue.length) this.#queue.length = 0
       else if (deliveredCount > 0) this.#queue.splice(0, deliveredCount)
     }
+
     if (this.#isDestroyed || this.#queue.length > 0) return
     if (this.#needsDrain) {
       this.#needsDrain = false
       this.#notifyDrain?.()
     }
+
     // The queue is empty, so the reader has received all messages and can be notified of the end.
     if (this.#isEnded && !this.#isPaused && this.#queue.length === 0 && this.#notifyEnd !== undefined) {
       this.#isDestroyed = true
@@ -232,6 +234,7 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
           `stream queue is full: ${maxQueuedMessages} messages are waiting to be read`,
         ),
       )
+
     const counter: MessageCounter = { messageCount: 0 }
     this.#requests = new Pipe(host.clock, counter, onOverflow, (error) => this.failFromHandler(toStatusError(error)))
     // An error thrown by the caller's own callback does not end the call. It is rethrown as an uncaught exception,
@@ -240,6 +243,7 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
       throw error
     })
     this.#responses.onEnd(() => this.#finish(this.#status))
+
     this.#signal = options?.signal
     if (this.#signal?.aborted) this.terminate(cancelledByCaller(this.#signal.reason))
     this.#signal?.addEventListener('abort', this.#onAbort)

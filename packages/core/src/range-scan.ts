@@ -17,6 +17,7 @@ export function copyPairs({ count, bytes, offsets }: PairBatch): { key: Uint8Arr
     spanBytes = Math.max(spanBytes, offsets[2 * field + 1]!)
     pairBytes += offsets[2 * field + 1]! - offsets[2 * field]!
   }
+
   // One copy is cheaper than one for each field, but the batch may be a small part of its buffer.
   const isDense = 2 * pairBytes >= spanBytes
   const copied = isDense ? new Uint8Array(bytes.subarray(0, spanBytes)) : new Uint8Array(pairBytes)
@@ -30,6 +31,7 @@ export function copyPairs({ count, bytes, offsets }: PairBatch): { key: Uint8Arr
     usedBytes += length
     return new Uint8Array(buffer, usedBytes - length, length)
   }
+
   const pairs: { key: Uint8Array; value: Uint8Array }[] = []
   for (let field = 0; field < fieldCount; field += 2) pairs.push({ key: viewOf(field), value: viewOf(field + 1) })
   return pairs

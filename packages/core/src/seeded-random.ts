@@ -31,6 +31,7 @@ export interface SeededRandom extends Random {
  */
 export function seededRandom(seed: number): SeededRandom {
   checkArgument('seed', seed, is.unsigned)
+
   // Make every state word depend on every bit of the seed. The first output is computed from a single state word, so
   // small seeds would otherwise start with similar output. This matters because tests use many small seeds and draw
   // only a few numbers from each.
@@ -41,12 +42,14 @@ export function seededRandom(seed: number): SeededRandom {
   let s2 = low() ^ high()
   // The state must not be all zeros, which would produce only zeros.
   let s3 = (low() ^ high()) | 1
+
   return {
     seed,
     fork: (name) => seededRandom(hash53(name, seed)),
     uint32() {
       const scrambled = Math.imul(s1, 5)
       const result = Math.imul((scrambled << 7) | (scrambled >>> 25), 9) >>> 0
+
       const shifted = s1 << 9
       s2 ^= s0
       s3 ^= s1
