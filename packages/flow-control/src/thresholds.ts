@@ -105,6 +105,7 @@ export function thresholdsBelowWriteStall(
 ): LoweredThresholds {
   checkArgument('requested', requested, partialThresholdsCheck)
   checkArgument('stallThresholds', stallThresholds, writeStallThresholdsCheck)
+
   const thresholds = flowThresholds(requested)
   const notes: string[] = []
   const lower = (name: keyof FlowThresholds, stallThreshold: number | undefined, stallEffect: string): number => {
@@ -119,6 +120,7 @@ export function thresholdsBelowWriteStall(
     }
     return after
   }
+
   const { immutableMemtables, level0Files, pendingCompactionBytes } = stallThresholds
   const [slows, stops] = ['slows down writes', 'stops writes']
   return {

@@ -31,6 +31,7 @@ export function adaptiveThresholds(
   checkArgument('maxPendingBytes', maxPendingBytes, is.number(1))
   checkArgument('maxLevel0Files', maxLevel0Files, is.anyNumber)
   checkArgument('stallThresholds', stallThresholds, writeStallThresholdsCheck)
+
   const { level0Files, immutableMemtables, pendingCompactionBytes, isSlowdownSevere = false } = stallThresholds
   // The policy lets L0 exceed its target by up to two files.
   const highest =
@@ -40,6 +41,7 @@ export function adaptiveThresholds(
         ? level0Files.slow - 3
         : level0Files.stop - 2
   const limitFiles = Math.max(2, Math.min(Math.max(maxLevel0Files, minLevel0Files), highest))
+
   return {
     throttleStartFiles: Math.max(1, Math.floor(limitFiles * throttleStartRatio)),
     maxLevel0Files: limitFiles,

@@ -94,20 +94,24 @@ export class CompactionEstimator {
     const pendingBytes = this.#withoutDeletedRanges(pendingCompactionBytes, isDeletingRange)
     const [filesBefore, backlogBefore, pendingBefore] = [this.level0Files, this.backlogFiles, this.#pendingBytes]
     const elapsedMs = now - (this.#lastObservedAt ?? now)
+
     this.#lastObservedAt = now
     this.level0Files = level0Files
     this.#pendingBytes = pendingBytes
     this.#bytesSinceFlush += chargedBytes
+
     const addedFiles = level0Files - filesBefore
     if (addedFiles < 0) this.#uncountedFiles = 0
     else if (addedFiles > 0 && pendingBefore !== undefined) this.#onFilesAdded(addedFiles, pendingBytes - pendingBefore)
     this.backlogFiles = this.#backlogOf(pendingBytes)
+
     const isBusy = isThrottled || backlogBefore >= this.#busyThresholdFiles
     if (pendingBefore !== undefined && isBusy && this.#bytesPerFile > 0) {
       this.#busyMs += elapsedMs
       this.#chargedBytes += chargedBytes
       this.#compactedBytes += chargedBytes - (this.backlogFiles - backlogBefore) * this.#bytesPerFile
     }
+
     if (addedFiles >= 0) {
       this.#peakFiles = Math.max(this.#peakFiles, level0Files)
       return

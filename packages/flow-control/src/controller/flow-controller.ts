@@ -237,12 +237,14 @@ export class FlowController implements WriteAdmission {
     const { signals, clock } = this.#deps
     const now = clock.now()
     const backlogs = signals.backlogs()
+
     const chargedBytes = this.#chargedBytes
     const wasLimitReached = this.#wasLimitReached
     this.#writtenBytes += chargedBytes
     this.#chargedBytes = 0
     this.#wasLimitReached = false
     this.#bytesSinceReport += chargedBytes
+
     if (this.#policy !== undefined && backlogs.length > 0) {
       const isDeletingRange = signals.rangeDeletionCount > 0
       const { limits, actions } = this.#policy.observe({
@@ -255,6 +257,7 @@ export class FlowController implements WriteAdmission {
       this.#apply(limits)
       for (const action of actions) this.#record({ ...action, unixMs: clock.unixMs(), limits, backlogs })
     }
+
     if (now - this.#reportedAt < metricsIntervalMs) return
     this.#metrics.report(backlogs, this.#limits, (this.#bytesSinceReport / (now - this.#reportedAt)) * 1000)
     this.#reportedAt = now

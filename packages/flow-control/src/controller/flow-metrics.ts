@@ -24,6 +24,7 @@ export function createFlowMetrics(telemetry: Telemetry): FlowMetrics {
     name: 'tikv_scheduler_discard_ratio',
     help: 'Fraction of commands rejected at random, times 10^7',
   })
+
   const level0Files = telemetry.gauge({ name: 'tikv_scheduler_l0', help: 'Files at level 0', labels: ['cf'] })
   const memtables = telemetry.gauge({
     name: 'tikv_scheduler_memtable',
@@ -35,11 +36,13 @@ export function createFlowMetrics(telemetry: Telemetry): FlowMetrics {
     help: 'Binary logarithm of the bytes that compaction has to rewrite, times 10^7',
     labels: ['type'],
   })
+
   const actions = telemetry.counter({
     name: 'tikv_scheduler_throttle_action_total',
     help: 'Flow control actions',
     labels: ['cf', 'type'],
   })
+
   return {
     report(backlogs, { bytesPerSecond, discardRatio }, writtenBytesPerSecond) {
       throttleFlow.set(bytesPerSecond === Number.POSITIVE_INFINITY ? 0 : bytesPerSecond)

@@ -80,10 +80,12 @@ export class WriteRateLimiter {
       this.consume(bytes)
       return 'charged'
     }
+
     const now = this.#clock.now()
     if (now + waitMs > deadline) return 'deadline'
     const maxWaitMs = this.#maxWaitMs
     if (waitMs > maxWaitMs) return rejectionFor(waitMs)
+
     return new Promise((resolve) => {
       const isDeadlineFirst = deadline - now <= maxWaitMs
       const onTimeout = () => waiter.settle(isDeadlineFirst ? 'deadline' : rejectionFor(this.waitMs))
@@ -93,6 +95,7 @@ export class WriteRateLimiter {
         waiter.timer.cancel()
         resolve(result)
       }
+
       const timer = this.#clock.after(isDeadlineFirst ? deadline - now : maxWaitMs, onTimeout)
       const waiter: Waiter = { bytes, timer, settle }
       this.#queue.add(waiter)

@@ -35,21 +35,25 @@ export class MemtableCheck {
     window.observe(count, now)
     if (!this.#memtableCountWindows.isPastStartup(tree, threshold, now) || !this.#memtableCountWindows.isWorst(tree))
       return []
+
     const limit = this.#limit
     const { average } = window
     const isOverThreshold = average > threshold
     const counts = `${count} now, ${before} before, ${Number(average.toFixed(2))} on average`
     const cause = `immutable memtables: ${counts}, threshold ${threshold}`
+
     if (!limit.isActive) {
       this.#stepsDown.delete(tree)
       return isOverThreshold ? limit.activate('memtable_init', tree, this.#flow.p90BytesPerSecond, cause) : []
     }
+
     const stepsDown = this.#stepsDown.get(tree) ?? 0
     if (!isOverThreshold || count < threshold) {
       if (limit.isMemtableTriggered) return limit.change(tree, Number.POSITIVE_INFINITY, cause)
       this.#stepsDown.delete(tree)
       return limit.change(tree, limit.bytesPerSecond + stepsDown * stepBytesPerSecond, cause)
     }
+
     const step = Math.sign(count - before)
     this.#stepsDown.set(tree, stepsDown + step)
     return limit.change(tree, limit.bytesPerSecond - step * stepBytesPerSecond, cause)
