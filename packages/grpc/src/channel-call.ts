@@ -90,6 +90,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
 
   onSession(session: ClientHttp2Session): void {
     if (this.#isFinished) return
+
     let stream: ClientHttp2Stream
     try {
       stream = session.request(this.#headers())
@@ -100,6 +101,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
       return
     }
     this.stream = stream
+
     stream.on('response', (headers) => {
       const httpStatus = headers[':status']
       if (httpStatus !== 200) this.#outcome ??= errorFromHttpStatus(Number(httpStatus))
@@ -117,6 +119,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
     stream.on('end', () => {
       if (this.#outcome !== undefined && !this.#isFinished) this.onStreamEnd(this.#outcome)
     })
+
     let failure: Error | undefined
     // Save the error for the 'close' handler, which always runs next and determines the outcome.
     stream.on('error', (error) => {
@@ -128,6 +131,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
         this.onStreamEnd(this.#outcome)
         return
       }
+
       // When a connection breaks, Node closes its streams with reset codes that the server never sent. Node marks the
       // session as closed only afterwards, so wait one microtask before checking whether the session is closed.
       const { rstCode } = stream
@@ -140,6 +144,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
         )
       })
     })
+
     this.runOrAbort(() => this.onStreamOpen(stream))
   }
 

@@ -138,11 +138,13 @@ export class ChannelConnection {
     })
     const attempt = { socket: undefined as Socket | undefined, waiters: [waiter], timer }
     this.#connecting = attempt
+
     const fail = (error: unknown) => {
       if (this.#connecting !== attempt) return
       this.#connecting = undefined
       timer.cancel()
       attempt.socket?.destroy()
+
       const { minReconnectDelayMs, maxReconnectDelayMs } = this.#options
       const waitMs = Math.min(maxReconnectDelayMs, minReconnectDelayMs * backoffFactor ** this.#failureCount)
       this.#failureCount++
@@ -152,6 +154,7 @@ export class ChannelConnection {
       this.#retryAt = this.#deps.clock.now() + waitMs * (0.8 + randomFraction(this.#deps.random) / 5)
       for (const each of attempt.waiters) each.onConnectError(this.#connectError())
     }
+
     let url: URL
     try {
       // Some addresses come from PD rather than from the user, so a malformed address must fail the same way as an
@@ -167,6 +170,7 @@ export class ChannelConnection {
       fail(undefined)
       return
     }
+
     const { socket } = attempt
     if (this.#deps.clock.keepAlive !== undefined) socket.unref()
     const session = nodeHttp2().connect(url, {
@@ -184,6 +188,7 @@ export class ChannelConnection {
       if (wasInUse && error) socket.destroy()
     })
     watchShutdown(session)
+
     let failure: unknown
     session.on('error', (error) => {
       failure = error
@@ -201,6 +206,7 @@ export class ChannelConnection {
       // The session's listeners keep `attempt` alive, which must not retain the first calls.
       for (const each of attempt.waiters.splice(0)) this.#assign(each, session)
     })
+
     const detachSession = () => {
       if (this.#session !== session) return
       this.#session = undefined
@@ -263,12 +269,14 @@ export class ChannelConnection {
       // On a busy event loop, this check can run after the session is destroyed but before its `close` event. Calling
       // `ping` would then throw.
       if (session.destroyed) return
+
       void this.#closeIfMoved(session, socket)
       if (socket.bytesRead !== bytesRead) {
         bytesRead = socket.bytesRead
         this.#keepalive = clock.after(keepaliveIntervalMs, check)
         return
       }
+
       this.#keepalive = clock.after(keepaliveTimeoutMs, () => {
         session.destroy(new RpcStatusError(rpcStatus.unavailable, `keepalive ping to ${this.#address} timed out`))
       })
@@ -279,6 +287,7 @@ export class ChannelConnection {
         this.#keepalive = clock.after(keepaliveIntervalMs, check)
       })
     }
+
     this.#keepalive = clock.after(keepaliveIntervalMs, check)
   }
 }

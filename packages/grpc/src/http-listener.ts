@@ -57,6 +57,7 @@ async function handleRequest(
   if (url === undefined) return textResponse(400, 'the request target is not a path\n')
   const { method = 'GET' } = request
   const { pathname: path, searchParams: query, search } = url
+
   try {
     // A socket forgets its peer when it closes.
     const caller = callerOf?.(request)
@@ -64,8 +65,10 @@ async function handleRequest(
     const rejection = await authorize(request, match?.route.access ?? 'admin')
     if (rejection !== undefined) return rejection
     if (match === undefined) return router().methodNotAllowed(path) ?? notFound()
+
     const body = await readBody(request)
     if (body === undefined) return textResponse(413, `the request body exceeds the limit of ${maxBodyBytes} bytes\n`)
+
     const { route, params } = match
     const reply = await route.handle({
       method,
@@ -78,6 +81,7 @@ async function handleRequest(
       signal,
       ...(caller && { caller }),
     })
+
     if (reply === undefined) return notFound()
     checkArgument(`the response of ${route.path}`, reply, responseCheck)
     return method === 'HEAD' ? reply : await compressResponse(reply, request.headers['accept-encoding']?.toString())

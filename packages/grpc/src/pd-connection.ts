@@ -31,6 +31,7 @@ export async function awaitPlacementDriver(
 ): Promise<ClusterId> {
   const { client } = new PdConnection(deps, { endpoints, clusterId: expectedId, maxBackoffMs: warnAfterMs })
   const logger = withComponent(deps.logger, 'pd-client')
+
   let isWaiting = false
   try {
     for (;;) {

@@ -193,6 +193,7 @@ export class PdMembers {
   /** Queries the members in order until one reports a leader. An unresponsive member does not block the search. */
   async #search(failedAddress: string | undefined): Promise<PdLeader> {
     if (this.#seeds.length > 1) this.#clusterId ??= await this.#resolveClusterId()
+
     return new Promise((resolve, reject) => {
       const queried = new Set<string>()
       let inFlightCount = 0
@@ -205,6 +206,7 @@ export class PdMembers {
         hedgeTimer?.cancel()
         settle()
       }
+
       const queryNext = () => {
         hedgeTimer?.cancel()
         const address = this.#addressesByPriority(failedAddress).find((each) => !queried.has(each))
@@ -212,6 +214,7 @@ export class PdMembers {
           if (inFlightCount === 0) finish(() => reject(new NoPdLeaderError([...queried], errors)))
           return
         }
+
         queried.add(address)
         inFlightCount++
         hedgeTimer = this.#deps.clock.after(hedgeDelayMs, queryNext)
@@ -225,6 +228,7 @@ export class PdMembers {
           (error) => {
             inFlightCount--
             if (isFinished) return
+
             errors.push(error)
             const isSkipped = error instanceof PdClusterMismatchError && ++mismatchCount < this.addresses.length
             const mayAnotherServe =
@@ -236,6 +240,7 @@ export class PdMembers {
           },
         )
       }
+
       queryNext()
     })
   }
@@ -278,6 +283,7 @@ export class PdMembers {
       this.#mismatchedAddresses.add(address)
       throw error
     }
+
     this.#mismatchedAddresses.delete(address)
     this.#lastResponder = address
     this.#clusterId = clusterId
@@ -286,6 +292,7 @@ export class PdMembers {
     // members are known yet.
     if (leaderUrl !== undefined || this.#members.length === 0)
       this.#members = members.map((member) => toMember(member, leader?.memberId))
+
     if (leader === undefined || leaderUrl === undefined) return undefined
     const leaderAddress = toHostPort(leaderUrl)
     const isSelfReported = leader.clientUrls.some((url) => toHostPort(url) === address)

@@ -116,8 +116,10 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
     reportUnexpectedError,
     onCallFailed: deps.onCallFailed,
   })
+
   const connections = new Set<ServerConnection>()
   let closing: Promise<void> | undefined
+
   const http1 = nodeHttp().createServer(onHttp1)
   http1.on('request', (_request, response) => {
     activeCalls.begin()
@@ -126,6 +128,7 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
   // Node enforces request timeouts only for an HTTP server that has its own listening socket. This server is handed
   // its connections instead, so it needs a socket timeout.
   http1.timeout = http1IdleMs
+
   const listenOptions = { ...options, maxConnectionCount: options.maxConnectionCount ?? Number.POSITIVE_INFINITY }
   const listener = await listenShared(deps, listenOptions, {
     http2(socket) {
@@ -140,6 +143,7 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
     ...(onHttp1 && { http1: (socket: Socket) => void http1.emit('connection', socket) }),
   })
   const stopStuckReaderChecks = closeStuckReaders(clock, unreadResponses, listener)
+
   const close = async (graceMs: number) => {
     stopStuckReaderChecks()
     await listener.stopListening()
@@ -149,6 +153,7 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
     await listener.destroyConnections()
     http1.close()
   }
+
   return {
     port: listener.port,
     accept: (socket) => void (closing === undefined ? listener.accept(socket) : socket.destroy()),

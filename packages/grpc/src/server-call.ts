@@ -271,6 +271,7 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
       )
       return
     }
+
     let buffers: readonly Buffer[]
     try {
       buffers = frameMessage(this.method.response.encode(message))
@@ -279,6 +280,7 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
       this.finish(overLimit('response-size', new RpcStatusError(rpcStatus.resourceExhausted, cause.message, { cause })))
       return
     }
+
     const { stream } = this
     if (!stream.headersSent) stream.respond(responseHeaders, { waitForTrailers: true })
     for (const [index, buffer] of buffers.entries()) {

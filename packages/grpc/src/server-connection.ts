@@ -40,6 +40,7 @@ export class ServerConnection {
   ) {
     this.#clock = clock
     this.#socket = socket
+
     const peer = `${socket.remoteAddress}:${socket.remotePort}`
     const session = nodeHttp2().performServerHandshake(socket, {
       settings: { maxConcurrentStreams, initialWindowSize: streamWindowBytes },
@@ -52,6 +53,7 @@ export class ServerConnection {
     deferSessionDestroy(session)
     session.setLocalWindowSize(connectionWindowBytes)
     this.#session = session
+
     session.on('stream', (stream, headers) => serve({ stream, headers, peer, identity }))
     // Ignore session errors: the socket closes too, and each call is notified through its own stream.
     session.on('error', () => {})

@@ -80,10 +80,12 @@ export async function listenShared(
       },
     })
   }
+
   const servesHttp1 = handlers.http1 !== undefined
   const allowsUnauthenticated = servesHttp1 && http1AllowsUnauthenticated
   const tlsAcceptor: TlsAcceptor | undefined =
     security && createTlsAcceptor(security, { servesHttp1, allowsUnauthenticated }, dispatchByProtocol)
+
   const server = createServer({ noDelay: true }, (socket) => {
     if (sockets.size >= maxConnectionCount) leastActive(sockets)?.destroy()
     sockets.add(socket)
@@ -95,6 +97,7 @@ export async function listenShared(
     }
   })
   if (port !== undefined) await listen(server, host, port)
+
   let trustTimer: Timer | undefined
   const scheduleTrustCheck = () => {
     trustTimer = clock.after(trustCheckIntervalMs, () => {
@@ -103,6 +106,7 @@ export async function listenShared(
     })
   }
   if (security?.requiresClientCertificate) scheduleTrustCheck()
+
   const address = server.address()
   const boundPort = typeof address === 'object' && address !== null ? address.port : 0
   return {

@@ -50,6 +50,7 @@ export function createTlsAcceptor(
     rejectUnauthorized: security.requiresClientCertificate && !allowsUnauthenticated,
     ALPNCallback: ({ protocols }) => protocolOrder.find((protocol) => protocols.includes(protocol)),
   })
+
   const reject = (socket: Socket, reason: string) => {
     // Node may have destroyed the socket already, and then no longer knows its address.
     const { remoteAddress, remotePort } = socket
@@ -61,6 +62,7 @@ export function createTlsAcceptor(
     if (rejectionReason !== undefined) reject(socket, rejectionReason)
     return rejectionReason === undefined
   }
+
   /** The connections with a valid certificate, and the CA file against which that was last checked. */
   const verified = new Map<TLSSocket, SecureContextOptions['ca']>()
   server.on('secureConnection', (socket) => {
@@ -71,6 +73,7 @@ export function createTlsAcceptor(
     }
     if (allowsUnauthenticated || authorize(socket)) onSecureConnection(socket)
   })
+
   // If the client's certificate is rejected, `error` only reports a closed connection. The cause is in
   // `authorizationError`.
   server.on('tlsClientError', (error, socket) => {
@@ -82,6 +85,7 @@ export function createTlsAcceptor(
       authorizationError ? `client certificate rejected: ${authorizationError}` : (reason ?? error.message),
     )
   })
+
   return {
     async accept(socket) {
       const latestOptions = await security.secureContextOptions()
@@ -92,6 +96,7 @@ export function createTlsAcceptor(
       }
       server.emit('connection', socket)
     },
+
     async closeUntrusted() {
       if (verified.size === 0) return
       const { ca } = await security.secureContextOptions()
@@ -103,6 +108,7 @@ export function createTlsAcceptor(
         else reject(socket, 'the CA of the client certificate is no longer trusted')
       }
     },
+
     authorizeGrpc: (socket) => !allowsUnauthenticated || authorize(socket as TLSSocket),
   }
 }

@@ -119,6 +119,7 @@ export class TsoClient {
       return Promise.reject(
         new PdClientError('PD_CLIENT_BUSY', `too many pending timestamp requests (limit ${maxWaiting})`),
       )
+
     return new Promise((resolve, reject) => {
       const abort = () => settle(waiter, () => reject(callerAbortedError(signal)))
       const waiter: Waiter = {
@@ -229,6 +230,7 @@ export class TsoClient {
       )
       return
     }
+
     this.#durations?.observe((this.#deps.clock.now() - batch.sentAt) / 1000, 'tso')
     const last = composeTimestamp(timestamp.physical, timestamp.logical)
     let cursor = last - BigInt(count)
@@ -242,6 +244,7 @@ export class TsoClient {
       this.#onFailure(error)
       return
     }
+
     this.#lastTimestamp = last
     this.#lastError = undefined
     this.#retries = undefined

@@ -120,6 +120,7 @@ export class GrpcTransport implements Transport {
   constructor(deps: GrpcTransportDeps, options: GrpcTransportOptions) {
     this.storeId = options.storeId
     this.#deps = deps
+
     const { telemetry = noTelemetry() } = deps
     this.#failures = telemetry.counter({
       name: 'tikv_server_report_failure_msg_total',
@@ -133,6 +134,7 @@ export class GrpcTransport implements Transport {
     })
     // Prometheus sees an increase only in a series that existed before.
     this.#overflows.add(0, 'raft_client')
+
     this.#clusterId = options.clusterId
     this.#connectionOptions = {
       maxQueueCount: options.maxQueueCount ?? 8192,
@@ -147,6 +149,7 @@ export class GrpcTransport implements Transport {
       maxConcurrentSnapshotReceives: options.maxConcurrentSnapshotReceives ?? 32,
     }
     this.#rateLimiter = new ByteRateLimiter(deps.clock, options.snapshotBytesPerSecond ?? MiB(100))
+
     this.methods = [
       unary(handshakeMethod, (handshake) => this.#acceptHandshake(handshake)),
       streaming(raftMethod, (stream) => this.#receiveMessages(stream, (message) => [message])),
@@ -186,6 +189,7 @@ export class GrpcTransport implements Transport {
   ): Promise<SnapshotOutcome> {
     if (this.#isClosed || this.#receiver === undefined) return 'closed'
     if (this.#sendingCount >= this.#limits.maxConcurrentSnapshotSends) return 'busy'
+
     this.#sendingCount++
     try {
       const handshake = this.#handshakeFor(to)
@@ -193,6 +197,7 @@ export class GrpcTransport implements Transport {
       const address = await this.#deps.resolve(to)
       await performHandshake(rpc, address, handshake)
       if (this.#isClosed) return 'closed'
+
       const { signal } = this.#closeController
       // Each transfer listens for it, and Node.js warns above ten listeners.
       setMaxListeners(0, signal)
@@ -236,6 +241,7 @@ export class GrpcTransport implements Transport {
   #connectionTo(to: StoreId): StoreConnection {
     const existing = this.#connections.get(to)
     if (existing !== undefined) return existing
+
     const connection = new StoreConnection(
       {
         ...this.#deps,
@@ -316,10 +322,12 @@ export class GrpcTransport implements Transport {
     if (this.#receivingCount >= this.#limits.maxConcurrentSnapshotReceives) {
       throw new RpcStatusError(rpcStatus.resourceExhausted, 'too many snapshots are being received')
     }
+
     this.#receivingCount++
     const { header, chunks, abort } = receiveSnapshot(stream, from)
     const call = { fail: abort }
     this.#incomingCalls.add(call)
+
     header
       .then((headerBytes) => this.#receiver!.onSnapshot(from, headerBytes, chunks))
       .then(

@@ -49,11 +49,13 @@ function decodeFields(
     // a valid tag or length.
     return value === varintUnsafe ? Number.POSITIVE_INFINITY : value
   }
+
   while (cursor.at < bytes.length) {
     budget?.take(1)
     const tag = readVarint()
     const wireType = tag % 8
     const fieldNumber = Math.floor(tag / 8)
+
     if (wireType === 0) readVarint()
     else if (wireType === 1) cursor.at += 8
     else if (wireType === 5) cursor.at += 4

@@ -248,5 +248,6 @@ export async function performHandshake(
       { cause: error },
     )
   }
+
   checkHandshake({ clusterId: local.clusterId, storeId: local.from }, response)
 }
