@@ -147,6 +147,7 @@ export class ExpirySweeper {
         this.#afterRejected = batch.position
         this.report(error)
       }
+
       assert(batch !== undefined, 'a transaction that has reached its commit must have a batch')
       this.#position = batch.position
       hasMore = batch.hasMore

@@ -49,9 +49,11 @@ function toItem(part: unknown, name: string, index: number, depth: number): Tupl
     case 'boolean':
       return part
   }
+
   if (part === null) return null
   if (Array.isArray(part)) return toItems(part, `${name}[${index}]`, depth + 1)
   if (is.bytes(part) === undefined) return Buffer.from(part as Uint8Array)
+
   const double = (part as { double?: unknown } | undefined)?.double
   if (typeof double === 'number' && Object.keys(part as object).length === 1) {
     if (Number.isNaN(double)) throw invalid('must not be NaN')
@@ -118,6 +120,7 @@ function unpackSimple(bytes: Uint8Array, start: number): Key | undefined {
         if (bytes[at + codes.length] !== 0 || codes.length > 1024) return undefined
         lastText = String.fromCharCode(...codes)
       }
+
       key.push(lastText)
       at += lastText.length + 1
     } else if (code >= 0x14 && code <= 0x18) {

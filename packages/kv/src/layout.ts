@@ -93,6 +93,7 @@ export class Layout<Value, K extends Key> {
         'must leave its own output unchanged, because it is also applied to reads',
       )
     }
+
     try {
       const payload = this.codec.encode(output)
       checkArgument('the result of codec.encode', payload, is.bytes)

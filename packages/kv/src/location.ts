@@ -60,12 +60,14 @@ export async function openLocation(location: string, options: Omit<OpenOptions, 
     rejectNodeOptions(options, 'a cluster')
     return connectToCluster(location, client)
   }
+
   // A mistyped URL or address must not create a directory and an empty database.
   if (location !== ':memory:' && /^(:|[a-z][a-z\d+.-]+:|[\w.-]+:\d|\[|\s|~[/\\])/i.test(location)) {
     throw new InvalidArgumentError('location', `${expectedLocation}; start an unusual directory name with ./`)
   }
   if (client !== undefined) throw new InvalidArgumentError('options.client', 'applies only to a tikv:// URL')
   if (location.includes('\0')) throw new InvalidArgumentError('location', 'must not contain a NUL character')
+
   enableCompileCache()
   const { EmbeddedDatabase } = await import('@stratakv/server/internal/embedded').catch((cause) => {
     const isMissing = /MODULE_NOT_FOUND/.test(cause?.code) && String(cause.message).includes("'@stratakv/server")
@@ -78,6 +80,7 @@ export async function openLocation(location: string, options: Omit<OpenOptions, 
     parts,
     readOnly,
   })
+
   const ifAvailable = <T>(call: (client: TikvClient) => Promise<T>): Promise<T> => {
     try {
       embedded.checkAvailable()
@@ -112,6 +115,7 @@ async function connectToCluster(url: string, options: OpenOptions['client']): Pr
   for (const name of ['pd', 'keyspace']) {
     if (name in (options ?? {})) throw new InvalidArgumentError(`options.client.${name}`, 'belongs in the URL')
   }
+
   const { connect } = await import('@stratakv/client/grpc')
   // The protocol has no request for a cluster's API version, but a read reports a mismatch.
   const connectAndRead = async (keyspace: string | undefined) => {
@@ -124,6 +128,7 @@ async function connectToCluster(url: string, options: OpenOptions['client']): Pr
       throw error
     }
   }
+
   return connectAndRead(keyspace).catch((error) => {
     if (keyspace !== undefined || !(error instanceof ApiVersionMismatchError) || error.storageVersion !== 'V2')
       throw error

@@ -177,6 +177,7 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
   async page(prefix?: KeyPrefix<K>, options?: PageOptions): Promise<Page<Value, K>> {
     checkArgument('options', options, pageOptionsCheck)
     const { limit = defaultPageLimit, reverse = false, cursor, signal } = options ?? {}
+
     const whole = this.layout.range(prefix)
     const direction = reverse ? 'd' : 'a'
     let range = this.#bounded(whole, options)
@@ -188,6 +189,7 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
       const last = Buffer.concat([whole.start, suffix])
       range = intersect(range, reverse ? { end: last } : { start: Buffer.concat([last, Uint8Array.of(0)]) })
     }
+
     const entries: Entry<Value, K>[] = []
     // One more entry shows whether there is a next page.
     const scanOptions = { reverse, signal, limit: limit + 1 }

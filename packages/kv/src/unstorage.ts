@@ -51,6 +51,7 @@ const toPrefix = (base = ''): Key => base.split(':').filter((segment) => segment
 export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}): Driver {
   checkArgument('subspace', subspace, is.implementing('Subspace', 'transaction', 'subspace'))
   checkArgument('options', options, optionsCheck)
+
   const defaultTtl = options.ttl
   const onWatchError = errorReporter(options.onWatchError, warn)
   const items = subspace.subspace([], { codec: textCodec })
@@ -59,6 +60,7 @@ export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}): Dri
     checkArgument('options.ttl', ttl, ttlCheck)
     return ttl > 0 && Number.isFinite(ttl) ? { ttlMs: Math.ceil(ttl * 1000) } : {}
   }
+
   return {
     name: 'stratakv',
     flags: { ttl: true },
@@ -104,6 +106,7 @@ export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}): Dri
         }
       }
       deliver().catch(onWatchError)
+
       const stop = async () => {
         watches.delete(stop)
         await changes.return?.()

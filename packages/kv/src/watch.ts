@@ -78,6 +78,7 @@ export function watch<Value, K extends Key>(
   const ownFeedOptions = retention && ({ ...range, signal, retention: { ...retention }, kind: 'txn' } as const)
   // This call only validates the options: a feed is opened by its iteration.
   if (ownFeedOptions !== undefined) connection.backend.changes(ownFeedOptions)
+
   const start = connection.snapshot(signal)
   const subscribe = async (wantsCheckpoints: boolean): Promise<AsyncIterator<ClientBatch>> => {
     const { timestamp } = await start
@@ -88,6 +89,7 @@ export function watch<Value, K extends Key>(
     const changes = connection.backend.changes({ ...ownFeedOptions, from: from ?? timestamp })
     return changes.batches()[Symbol.asyncIterator]()
   }
+
   const toChange = ({ key, value, timestamp }: ClientChange): Change<Value, K> =>
     value === undefined
       ? { key: layout.decodeKey(key), value, timestamp }
@@ -96,6 +98,7 @@ export function watch<Value, K extends Key>(
     for (const change of changes) yield toChange(change)
   }
   const toBatches = ({ changes, checkpoint }: ClientBatch) => [{ changes: changes.map(toChange), checkpoint }]
+
   return {
     [Symbol.asyncIterator]: () => iterate(connection, () => subscribe(false), toChanges),
     batches: () => ({ [Symbol.asyncIterator]: () => iterate(connection, () => subscribe(true), toBatches) }),
