@@ -188,12 +188,14 @@ export class CopyOnWriteTree {
       }
       return node
     }
+
     const index = childIndex(node, key)
     const oldChild = node.children[index]!
     const oldBytes = oldChild.bytes
     const child = this.#put(oldChild, key, value)
     node.bytes += child.bytes - oldBytes
     node.children[index] = child
+
     if (child.keys.length > maxNodeSize) {
       const right = this.#splitOff(child)
       node.keys.splice(index + 1, 0, right.keys[0]!)

@@ -38,6 +38,7 @@ export function scriptedFlowControlFactors(
   const trees = options.trees ?? columnFamilies.map((cf) => [cf])
   const isComplete = columnFamilies.every((cf) => trees.flat().filter((name) => name === cf).length === 1)
   assert(isComplete, 'each column family must be in exactly one tree')
+
   let backlogs: readonly CompactionBacklog[] = trees.map((tree) => ({
     columnFamilies: tree,
     immutableMemtables: 0,
