@@ -58,12 +58,14 @@ function* garbageScanSteps(source: EngineReader, scan: GarbageScanOptions): Step
   const { start, end, safePoint, maxKeyCount, versions = writeRecords } = scan
   const keys: Uint8Array[] = []
   if (end.length > 0 && compareBytes(start, end) >= 0) return { keys, next: undefined }
+
   const options = { lowerBound: start, upperBound: end, timestamp: safePoint, reusesBuffer: true }
   const stream = openVersionStream(source, versions.cf, options)
   let keyCount = 0
   /** The number of versions at or below the safe point that the current key has had so far. */
   let oldCount = 0
   let hasGarbage = false
+
   try {
     while (yield* wait(hasGarbage ? stream.skipKey() : oldCount === 0 ? stream.skipNewer() : stream.refill())) {
       while (stream.hasRecord) {
@@ -73,6 +75,7 @@ function* garbageScanSteps(source: EngineReader, scan: GarbageScanOptions): Step
           oldCount = 0
           hasGarbage = false
         }
+
         stream.take()
         if (hasGarbage || stream.isNewer()) continue
         hasGarbage = ++oldCount > 1 || !versions.isLive(stream.value())

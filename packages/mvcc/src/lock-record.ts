@@ -134,6 +134,7 @@ export function encodeLock(lock: Lock): Uint8Array {
   writer.compactBytes(lock.primary)
   writer.varint(lock.startTs)
   writer.varintNumber(lock.ttlMs)
+
   if (lock.shortValue !== undefined) {
     assert(lock.shortValue.length <= maxShortValueBytes, 'short value must be at most 255 bytes')
     writer.byte(shortValueTag)
@@ -166,6 +167,7 @@ export function encodeLock(lock: Lock): Uint8Array {
     writer.byte(closedTsTag)
     writer.uint64(lock.closedTs)
   }
+
   return writer.finish()
 }
 

@@ -62,6 +62,7 @@ export function* lockScanSteps(
   memoryLocks?: MemoryLocks,
 ): Steps<LockScanPage> {
   if (scan.end.length > 0 && compareBytes(scan.start, scan.end) >= 0) return { locks: [], hasMore: false }
+
   const inMemory = memoryLocks === undefined ? [].values() : locksInMemory(memoryLocks, scan)
   const cursor = source.iterate('lock', { lowerBound: scan.start, upperBound: scan.end })
   const locks: LockedKey[] = []
@@ -70,6 +71,7 @@ export function* lockScanSteps(
     let next = inMemory.next()
     while (cursor.valid || !next.done) {
       if (scan.limit > 0 && locks.length >= scan.limit) return { locks, hasMore: true }
+
       // Negative: the next lock is on disk. Positive: it is in memory. Zero: the same key has a lock in both.
       const order = next.done ? -1 : cursor.valid ? compareBytes(cursor.key, next.value.key) : 1
       const onDisk = order <= 0 ? { key: cursor.key, lock: decodeLock(cursor.value) } : undefined
@@ -77,6 +79,7 @@ export function* lockScanSteps(
       if (found.lock.startTs <= scan.maxTs && (scan.accepts === undefined || scan.accepts(found.lock))) {
         locks.push(found)
       }
+
       if (order >= 0) next = inMemory.next()
       if (order > 0) continue
       const moved = cursor.next()

@@ -148,6 +148,7 @@ function* batchGetSteps(
     if (put?.shortValue !== undefined) outcomes[index] = put.shortValue
     else if (put !== undefined) longValues.push({ index, startTs: put.startTs })
   }
+
   yield* visitVersions(source, keys, seekTimestamp(view), (cursor, index) => {
     const [key, record] = [keys[index]!, locks[index]]
     try {
@@ -162,6 +163,7 @@ function* batchGetSteps(
     }
   })
   if (longValues.length === 0) return outcomes
+
   const valueKeys = longValues.map(({ index, startTs }) => appendTs(keys[index]!, startTs))
   const values = yield* wait(source.getMany('default', valueKeys))
   for (const [at, { index, startTs }] of longValues.entries())

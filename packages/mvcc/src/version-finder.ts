@@ -146,6 +146,7 @@ export class VersionFinder {
     while (varintEnd < end && bytes[varintEnd]! >= 0x80) varintEnd++
     varintEnd++
     const hasValue = varintEnd < end
+
     if (
       bytes[start] === kindBytes.lock &&
       varintEnd + 9 === end &&
@@ -153,6 +154,7 @@ export class VersionFinder {
       varintEnd - start - 1 <= maxPlainVarintBytes
     )
       return false
+
     const isPlain =
       varintEnd - start - 1 <= maxPlainVarintBytes &&
       (hasValue
@@ -162,6 +164,7 @@ export class VersionFinder {
     if (kind === kindBytes.lock || kind === kindBytes.rollback) return false
     if (kind === kindBytes.delete) return this.#decide(absent)
     if (kind !== kindBytes.put) return this.#readUnusualRecord(bytes.slice(start, end))
+
     if (this.#options.keysOnly) return this.#decide(rowKind.value)
     this.#decide(hasValue ? rowKind.value : rowKind.longValue)
     if (hasValue) this.#window.data.appendRange(stream, varintEnd + 2, end)

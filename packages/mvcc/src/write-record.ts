@@ -109,8 +109,10 @@ export function encodeWrite(write: Write): Uint8Array {
       (write.gcFence === undefined ? 0 : 9) +
       (write.lastChangeTs === undefined ? 0 : 9),
   )
+
   writer.byte(kindBytes[write.kind])
   writer.varint(write.startTs)
+
   if (shortValue !== undefined) {
     assert(shortValue.length <= maxShortValueBytes, 'short value must be at most 255 bytes')
     writer.byte(shortValueTag)
@@ -126,6 +128,7 @@ export function encodeWrite(write: Write): Uint8Array {
     writer.byte(lastChangeTag)
     writer.uint64(write.lastChangeTs)
   }
+
   return writer.finish()
 }
 
@@ -139,6 +142,7 @@ export function decodeWrite(record: Uint8Array): Write {
   const kind = kindOf(reader.byte())
   if (kind === undefined) throw reader.corrupted('unknown write type')
   const startTs = reader.varint()
+
   let shortValue: Uint8Array | undefined
   let hasOverlappedRollback = false
   let gcFence: Timestamp | undefined
@@ -162,6 +166,7 @@ export function decodeWrite(record: Uint8Array): Write {
         isKnownTag = false
     }
   }
+
   return { kind, startTs, shortValue, hasOverlappedRollback, gcFence, lastChangeTs }
 }
 

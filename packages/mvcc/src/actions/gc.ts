@@ -41,6 +41,7 @@ export function* gcKey(
   let deletedCount = 0
   let hasFoundNewest = false
   let latestDeleteTs: Timestamp | undefined
+
   let version = yield* wait(reader.seekWrite(key, safePoint))
   while (version !== undefined) {
     if (txn.writeBytes >= maxWriteBytes) return { foundCount, deletedCount, isComplete: false }
@@ -57,6 +58,7 @@ export function* gcKey(
     }
     version = yield* wait(reader.nextWrite(key))
   }
+
   if (latestDeleteTs !== undefined) {
     txn.deleteWrite(key, latestDeleteTs)
     deletedCount++

@@ -241,11 +241,13 @@ function* checkForNewerVersion(
     newest = yield* wait(reader.nextWrite(mutation.key))
   }
   if (newest === undefined) return undefined
+
   const { commitTs, write } = newest
   const isOwnRollback = commitTs === startTs && (write.kind === 'rollback' || write.hasOverlappedRollback)
   if ((commitTs > startTs && !checksForUpdateTs) || isOwnRollback) {
     throw new MvccWriteConflictError(startTs, write.startTs, commitTs, decodeKey(mutation.key), primary)
   }
+
   if (mustNotExist && (yield* reader.newestDataSteps(mutation.key, newest))?.write.kind === 'put') {
     throw new AlreadyExistError(decodeKey(mutation.key))
   }
@@ -263,11 +265,13 @@ function* checkAssertion(
   const { assertion, key } = mutation
   if (assertion === 'none' || assertionLevel === 'off') return
   if (newest === 'not-loaded' && assertionLevel === 'fast') return
+
   let dataWrite: VersionedWrite | undefined
   if (newest === 'not-loaded') dataWrite = yield* reader.dataWriteSteps(key, maxTimestamp)
   else if (newest !== undefined) dataWrite = yield* reader.newestDataSteps(key, newest)
   const exists = dataWrite !== undefined && dataWrite.write.kind === 'put'
   if (exists === (assertion === 'exist')) return
+
   // If a conflict or a rollback is the reason for the failed assertion, the client should get that error instead.
   if (newest === 'not-loaded') yield* checkForNewerVersion(reader, properties, mutation, mustNotExist)
   throw new AssertionFailedError(

@@ -71,6 +71,7 @@ export function* checkTxnStatus(
   if (isEncodedFrom(key, lock.primary) || !(verifyIsPrimary || resolvingPessimisticLock)) {
     return yield* checkExistingLock(reader, txn, key, lock, options)
   }
+
   // The lock on `key` names a different primary. A pessimistic transaction picks a new primary when its first lock
   // request fails, so either this lock or the lock that the caller encountered is stale. If `key` is really a
   // secondary, rolling it back could undo part of a committed transaction (tikv#14637).
@@ -78,6 +79,7 @@ export function* checkTxnStatus(
   // remove only the stale pessimistic lock that they encountered.
   if (!verifyIsPrimary) return { type: 'lock-not-exist-do-nothing' }
   if (resolvingPessimisticLock || lock.kind !== 'pessimistic') throw new PrimaryMismatchError(lockInfo(key, lock))
+
   // The caller encountered a prewritten lock, which always names the final primary. So the pessimistic lock on `key`
   // is the stale one (tikv#14692).
   const status = yield* checkMissingLock(reader, txn, key, undefined, action, false)
@@ -96,6 +98,7 @@ function* checkExistingLock(
   if (lock.useAsyncCommit && !options.forceSyncCommit) {
     return { type: 'uncommitted', lock: lockInfo(key, lock), minCommitTs: 'unchanged' }
   }
+
   const { callerStartTs, currentTs } = options
   if (isExpired(lock, currentTs)) {
     if (options.resolvingPessimisticLock && lock.kind === 'pessimistic') {
@@ -105,6 +108,7 @@ function* checkExistingLock(
     yield* rollbackLock(reader, txn, key, lock, false)
     return { type: 'expired' }
   }
+
   let updatedLock = lock
   // If the lock's `minCommitTs` is 0, its client cannot handle a pushed `minCommitTs` at commit time, so it is not
   // pushed. Neither is a secondary's: its transaction may have committed, and it could then never follow.
@@ -116,6 +120,7 @@ function* checkExistingLock(
     updatedLock = { ...lock, minCommitTs: isCurrentLater ? currentTs : afterCallerTs }
     txn.putLock(key, updatedLock)
   }
+
   // A caller that reads the latest version may always ignore the lock, because the commit will happen after the
   // caller's read began.
   const isPushed = callerStartTs === maxTimestamp || (callerStartTs !== 0n && updatedLock.minCommitTs > callerStartTs)

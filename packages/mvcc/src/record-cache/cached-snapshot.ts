@@ -77,6 +77,7 @@ export class CachedSnapshot implements EngineSnapshot {
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
     if ((cf !== 'lock' && cf !== 'default') || !this.isOpen) return this.engine.get(cf, key)
+
     const { records, lookups } = this.cache
     const table = this.cache.tableFor(cf, key)
     const slot = table.slotOf(key)
@@ -91,6 +92,7 @@ export class CachedSnapshot implements EngineSnapshot {
       lookups.add(1, cf, 'hit')
       return record === 'none' ? undefined : record.value
     }
+
     lookups.add(1, cf, 'miss')
     if (cf === 'lock') this.cache.onLockMiss()
     return chain(this.engine.get(cf, key), (value) => {
@@ -120,6 +122,7 @@ export class CachedSnapshot implements EngineSnapshot {
     // A raw key is looked up by a version, and the cache holds only the newest.
     const isCacheable = (cf === 'lock' || (cf === 'default' && this.cache.records.raw === undefined)) && this.isOpen
     if (!isCacheable) return this.engine.getMany(cf, keys)
+
     const table = this.cache.records[cf]
     const misses: { readonly index: number; readonly slot: number }[] = []
     const values = keys.map((key, index) => {
@@ -130,6 +133,7 @@ export class CachedSnapshot implements EngineSnapshot {
     })
     this.cache.lookups.add(keys.length - misses.length, cf, 'hit')
     if (misses.length === 0) return values
+
     this.cache.lookups.add(misses.length, cf, 'miss')
     if (cf === 'lock') this.cache.onLockMiss()
     const missedKeys = misses.map(({ index }) => keys[index]!)
@@ -332,6 +336,7 @@ class CachedVersionsCursor implements EngineIterator {
   #seekNewest(slot: number, key: Uint8Array): MaybePromise<boolean> {
     this.#countLookup('miss')
     const cursor = this.#switchToEngine()
+
     const newestPossibleKey = new Uint8Array(key.length)
     newestPossibleKey.set(keyOf(key))
     const oldestPossibleKey = new Uint8Array(key.length).fill(0xff)
@@ -339,6 +344,7 @@ class CachedVersionsCursor implements EngineIterator {
     // If the iterator's bounds exclude some versions of the key, the first version found may not be the newest, so it
     // must not be cached.
     if (!this.#isInBounds(newestPossibleKey) || !this.#isInBounds(oldestPossibleKey)) return cursor.seek(key)
+
     const onSeek = () => {
       const { completedSequence } = this.#snapshot
       const records = this.#records

@@ -103,12 +103,14 @@ class CachedEngine implements RecordCache {
   constructor({ engine, telemetry }: RecordCacheDeps, { maxBytes, rawVersions }: RecordCacheOptions) {
     this.#engine = engine
     this.#rawVersions = rawVersions
+
     this.supports = engine.supports
     if (engine.compactRange !== undefined) this.compactRange = engine.compactRange.bind(engine)
     if (engine.flowControlFactors !== undefined) this.flowControlFactors = engine.flowControlFactors
     if (engine.approximateKeyCount !== undefined) this.approximateKeyCount = engine.approximateKeyCount.bind(engine)
     if (engine.stats !== undefined) this.stats = engine.stats.bind(engine)
     if (engine.corrupted !== undefined) this.corrupted = engine.corrupted
+
     if (rawVersions !== undefined)
       this.rawIndex = new SortedKeyIndex(Math.min(maxBytes * rawIndexShare, maxRawIndexBytes))
     const share = rawVersions === undefined ? memoryShares : memorySharesWithRaw
@@ -120,6 +122,7 @@ class CachedEngine implements RecordCache {
         raw: new RecordTable({ timestampBytes, maxBytes: maxBytes * share.raw, cachesWrites: true }),
       }),
     }
+
     this.lookups = telemetry.counter({
       name: 'stratakv_record_cache_lookups_total',
       help: 'Record cache lookups of locks, values and write records. A miss is served by the engine.',

@@ -144,10 +144,12 @@ export class RecordTable {
   applyChange(change: KeyChange, writeSequence: number): void {
     const { key } = change
     if (key.length < this.#timestampBytes) return
+
     const slot = this.slotOf(key)
     const wasEmpty = this.isUnchangedSince(this.#emptyAt, slot)
     assert(writeSequence >= this.#slots[2 * slot + 1]!, 'changes must reach the record cache in apply order')
     this.#slots[2 * slot + 1] = writeSequence
+
     const isNewest = change.type === 'put' && (this.#isNewestPut(slot, key) || wasEmpty)
     const entrySlot = this.#findEntrySlot(slot, key)
     if (entrySlot === undefined) {
@@ -159,6 +161,7 @@ export class RecordTable {
       this.insert(slot, key, change.type === 'put' ? change.value : undefined)
       return
     }
+
     const order = this.#ring.compareVersion(this.#slots[2 * entrySlot]!, key)
     // Greater keys have older timestamps. A change to an older version does not affect the cached newest record.
     if (order > 0) return
