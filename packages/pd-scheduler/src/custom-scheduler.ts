@@ -108,12 +108,14 @@ class CustomSchedulerInstance implements SchedulerInstance {
   #collectPlans(view: ClusterView, context: ScheduleContext): OperatorPlan[] {
     const candidates = requireSynchronous('plan', this.#scheduler.plan(view, context))
     checkArgument('the result of plan', candidates, is.iterable)
+
     const plans: OperatorPlan[] = []
     const regionIds = new Set<number>()
     for (const plan of candidates) {
       checkPlan(plan, this.kind, view)
       const { state } = plan
       const { region } = state
+
       // This check also stops an endless iterator whose plans are all skipped.
       if (regionIds.has(region.id))
         throw new InvalidArgumentError(
@@ -121,6 +123,7 @@ class CustomSchedulerInstance implements SchedulerInstance {
           `is the second one for region ${region.id} in this run; only one is allowed`,
         )
       regionIds.add(region.id)
+
       if (view.hasOperator(region.id) || !view.hasLeaderStream(state) || isSchedulingDenied(region, view.labels))
         continue
       // Copy the plan: the operator retains it, and the custom scheduler may modify its own objects later.

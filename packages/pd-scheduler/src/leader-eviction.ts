@@ -58,11 +58,13 @@ export function evictLeaders(
   const blockers = new Map<Blocker, number>()
   let remainingCount = 0
   let transferringCount = 0
+
   for (const { id, ranges } of stores) {
     const leaderRegions = view.regions.leadersOn(id)
     const transferring = Math.max(0, -view.influence(id).leaderCount)
     transferringCount += transferring
     remainingCount += Math.max(0, leaderRegions.count - transferring)
+
     for (const state of sampleRegions(leaderRegions, view, random)) {
       if (plans.length === freeSlots) break
       if (!isRegionInRanges(state.region, ranges)) continue
@@ -77,11 +79,13 @@ export function evictLeaders(
   }
   if (plans.length === freeSlots)
     return { plans, pendingOperatorCount: Math.max(remainingCount, plans.length), nextRunMs: 0 }
+
   // All leaders were checked. Leaders that are already being transferred have an operator too, but do not count as
   // blocked.
   const busyCount = Math.max(0, (blockers.get('operator') ?? 0) - transferringCount)
   blockers.set('operator', busyCount)
   const blockedCount = [...blockers.values()].reduce((sum, count) => sum + count, 0)
+
   if (blockedCount > 0)
     return {
       plans,

@@ -68,6 +68,7 @@ export function planLeaderTransfers(
   const sourceStores = view.stores.filter(canBeLeaderSource)
   const loads = new LeaderLoads(view)
   const mean = meanScore(targetStores, loads)
+
   const isSource = (store: StoreView) => loads.score(store) > mean
   const isTarget = (store: StoreView) => loads.score(store) < mean
   const directTransfers = findTransfers(view, random, {
@@ -80,6 +81,7 @@ export function planLeaderTransfers(
     isTarget,
   })
   if (directTransfers.length > 0) return directTransfers
+
   const acceptAnyStore = () => true
   return findTransfers(view, random, {
     sources: sourceStores,
@@ -110,6 +112,7 @@ function findTransfers(view: ClusterView, random: Random, params: SearchParams):
   const targets = new Map(params.targets.filter(params.isTarget).map((store) => [store.id, store]))
   const transfers: PlannedLeaderTransfer[] = []
   const planned = new Set<RegionId>()
+
   // Scan the regions of the source stores or of the target stores, whichever stores are fewer, because a larger
   // fraction of their regions is suitable.
   const scansSources = sources.size <= targets.size
@@ -118,14 +121,17 @@ function findTransfers(view: ClusterView, random: Random, params: SearchParams):
   )
   const samplesPerStore = Math.ceil(maxRegionsSampled / Math.max(1, byScore.length))
   const transfersPerStore = Math.ceil(maxCount / Math.max(1, byScore.length))
+
   for (const store of byScore) {
     const regionList = scansSources ? view.regions.leadersOn(store.id) : view.regions.followersOn(store.id)
     const countBefore = transfers.length
     for (const state of sampleRegions(regionList, view, random, samplesPerStore)) {
       if (transfers.length === maxCount || transfers.length - countBefore === transfersPerStore) break
       if (!(scansSources ? params.isSource(store) : params.isTarget(store))) break
+
       const source = sources.get(state.leader?.storeId ?? 0)
       if (source === undefined || !params.isSource(source) || planned.has(state.region.id)) continue
+
       const cost = loads.costOf(state)
       const target = state.region.peers
         .map(({ storeId }) => targets.get(storeId))
@@ -136,6 +142,7 @@ function findTransfers(view: ClusterView, random: Random, params: SearchParams):
         )
       if (target === undefined || !canBecomeLeader(state, target.id, view) || !canTransferLeader(state, view, ranges))
         continue
+
       planned.add(state.region.id)
       loads.addTransfer(source.id, target.id, cost)
       transfers.push({ regionId: state.region.id, source: source.id, target: target.id })

@@ -30,19 +30,23 @@ export class RegionScatterer {
   plan(state: RegionState, group: string, view: ClusterView): ScatterResult {
     if (!isHealthyAndReplicated(state, view) || view.hasOperator(state.region.id)) return 'ineligible'
     if (!view.hasLeaderStream(state)) return 'ineligible'
+
     const counts = this.#getOrCreateGroup(group)
     const currentStores = storeIds(state.region.peers)
     const stateAfterMove = currentStores.reduce(
       (before, id) => withMovedPeer(before, id, pickTargetStore(id, before, counts, view)),
       state,
     )
+
     const placement = placementOf(stateAfterMove)
     const leaderCandidateIds = leaderCandidates(view, placement.voters, state.region)
     const allowed = leaderCandidateIds.filter((id) => canBecomeLeader(stateAfterMove, id, view))
     const leader = storeWithLowestCount(allowed, counts.leaders, state.leader?.storeId)
+
     const targetStores = storeIds(stateAfterMove.region.peers)
     for (const storeId of targetStores) increment(counts.peers, storeId)
     if (leader !== undefined) increment(counts.leaders, leader)
+
     const isInPlace = targetStores.every((id) => currentStores.includes(id))
     if (isInPlace && (leader === undefined || leader === state.leader?.storeId)) return 'in-place'
     return {

@@ -68,6 +68,7 @@ export function createClusterView(cluster: ClusterDescription): ClusterView {
   checkRelatedOptions(config)
   const regions = indexRegions(cluster)
   const stores = indexStores(cluster, config, regions)
+
   const influence = new OperatorInfluence()
   const runningIds = new Set<RegionId>()
   for (const [index, plan] of (cluster.running ?? []).entries()) {
@@ -78,6 +79,7 @@ export function createClusterView(cluster: ClusterDescription): ClusterView {
     runningIds.add(id)
     influence.put(pendingChangesOf({ ...plan, state }))
   }
+
   return {
     config,
     stores: [...stores.values()].sort((left, right) => left.id - right.id),

@@ -99,9 +99,11 @@ export function selectTargetStore(
       continue
     const rejection = filterTargetStore(store, sizeMiB, view)
     if (rejection !== undefined && !rejection.isTemporary) continue
+
     const isolationScore = distinctScore(store, otherStores, rule.locationLabels)
     maxIsolationScore = Math.max(maxIsolationScore, isolationScore)
     if (rejection !== undefined) continue
+
     const score = storeScore(store, view)
     if (
       best === undefined ||
@@ -110,6 +112,7 @@ export function selectTargetStore(
     )
       best = { store, distinctScore: isolationScore, score }
   }
+
   if (best === undefined || best.distinctScore < maxIsolationScore) return undefined
   return { storeId: best.store.id, distinctScore: best.distinctScore }
 }

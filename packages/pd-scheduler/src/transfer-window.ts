@@ -120,15 +120,18 @@ export class TransferWindow {
     }
     if (store.reportedAtMs === history.reportedAtMs) return
     this.#stores.set(store.id, history)
+
     const transferCount = this.#finishedCount - history.finishedCount
     const isIdle = transferCount === 0
     const isBusy = transferCount >= ((store.reportedAtMs - history.reportedAtMs) / 1000) * busyTransfersPerSecond
     // Blame the transfers only from the second consecutive busy heartbeat on. The first one also covers time before
     // the transfers began, when the store was typically slow for another reason: it had just restarted.
     const isCausedByTransfers = isBusy && history.wasBusy
+
     history.reportedAtMs = store.reportedAtMs
     history.wasBusy = isBusy
     history.finishedCount = this.#finishedCount
+
     const slow = (['commitLatencyMs', 'loopDelayMs'] as const)
       .map((metric) => detectSlowness(store, metric, history, isIdle))
       .find((found) => found !== undefined)
@@ -138,6 +141,7 @@ export class TransferWindow {
       this.#latencyLimit = Math.max(minWindow, this.size / 2)
       return
     }
+
     this.#slowStores.delete(store.id)
     for (const id of this.#slowStores.keys()) {
       if (store.reportedAtMs - this.#stores.get(id)!.reportedAtMs > slowStoreExpiryMs) this.#slowStores.delete(id)

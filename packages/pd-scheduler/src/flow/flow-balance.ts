@@ -73,20 +73,24 @@ export function balanceFlow(
   const loads = computeLoads(view, stores, kind, role, inflightMoves)
   const [primary, secondary] = options.priorities
   const mean = mapFlow((dimension) => meanLoad(loads, dimension))
+
   const exceedsTolerance = (test: (dimension: FlowDimension) => boolean) =>
     test(primary) && (!options.strictPickingStore || test(secondary))
   const isSource = ({ id }: StoreView) =>
     exceedsTolerance((dimension) => loads.get(id)![dimension] > mean[dimension] * options.sourceTolerance)
   const isTarget = ({ id }: StoreView) =>
     exceedsTolerance((dimension) => loads.get(id)![dimension] * options.targetTolerance < mean[dimension])
+
   const sources = stores.filter(isSource).sort((a, b) => loads.get(b.id)![primary] - loads.get(a.id)![primary])
   if (sources.length === 0 || !stores.some(isTarget)) return undefined
+
   const leadersOnly = role === 'leader' || kind === 'read'
   const hot = view.flows.hot(kind, options.minHotDegree).sort((a, b) => b.flow[primary] - a.flow[primary])
   for (const source of sources) {
     for (const region of hotRegionsOnStore(view, hot, source.id, leadersOnly, options.maxRegionCount)) {
       const { state, flow } = region
       if (isExcluded(state.region.id) || flow[primary] < options.minFlow[primary]) continue
+
       const improvesBalance = ({ id }: StoreView) => {
         const [from, to] = [loads.get(source.id)!, loads.get(id)!]
         const isWithinRatio = (dimension: FlowDimension, max: number) =>
@@ -98,6 +102,7 @@ export function balanceFlow(
         .filter((store) => isTarget(store) && improvesBalance(store))
         .sort((a, b) => loads.get(a.id)![primary] - loads.get(b.id)![primary])
       if (target === undefined) continue
+
       const move: HotMove = { regionId: state.region.id, kind, role, source: source.id, target: target.id, flow }
       return { plan: createPlan(view, state, source, target, move), move }
     }
@@ -153,10 +158,12 @@ function computeLoads(
   inflightMoves: readonly HotMove[],
 ): ReadonlyMap<StoreId, Flow> {
   const loads = new Map(stores.map(({ id }) => [id, view.flows.load(kind, role, id)]))
+
   for (const move of inflightMoves) {
     // Write load is tracked separately per role, so only moves of the same role affect it. Read load follows the
     // leader, so moves of both roles affect it.
     if (move.kind !== kind || (kind === 'write' && move.role !== role)) continue
+
     for (const [id, sign] of [
       [move.source, -1],
       [move.target, 1],

@@ -157,15 +157,18 @@ export class RegionFlows implements FlowStats {
       }
       this.#entries[kind].set(region.id, entry)
     }
+
     this.#updateLoads(entry, -1)
     entry.leader = leader?.storeId ?? 0
     entry.peers = kind === 'write' ? region.peers.map(({ storeId }) => storeId) : [entry.leader]
+
     if (flowSeconds > 0) {
       addTo(entry.totals, reported, 1)
       entry.seconds += flowSeconds
     }
     const isBusy = entry.totals.queries >= busyQueryRate * entry.seconds
     if (entry.seconds >= (isBusy ? minBusyMeasurementSeconds : minMeasurementSeconds)) this.#measure(entry)
+
     if (entry.hotDegree === 0 && entry.seconds === 0 && dimensions.every((dimension) => entry.flow[dimension] < 1)) {
       this.#entries[kind].delete(region.id)
       return

@@ -134,6 +134,7 @@ export class RegionsInfo implements RegionLookup {
     const { region } = report
     const cached = this.#byId.get(region.id)
     this.#checkNotStale(report, cached)
+
     const state: RegionState = {
       region,
       leader: report.leader,
@@ -150,6 +151,7 @@ export class RegionsInfo implements RegionLookup {
       ...resolveApproximateSize(report, cached),
       buckets: cached?.buckets,
     }
+
     return {
       state,
       removed: this.#put(state),

@@ -68,6 +68,7 @@ export class AdaptiveLeaderBalancer {
       for (const store of view.stores) this.#window.observe(store)
       this.#trackTargets(view)
     }
+
     let plans = this.#dequeue(view, context.freeSlots)
     let hasScanned = false
     if (this.#queues.size === 0 && now >= this.#nextScanAt) {
@@ -75,6 +76,7 @@ export class AdaptiveLeaderBalancer {
       this.#scan(view, context, plans)
       plans = [...plans, ...this.#dequeue(view, context.freeSlots - plans.length, plans)]
     }
+
     const pendingOperatorCount = this.#pendingOperatorCount
     this.#pendingOperatorCount = Math.max(0, pendingOperatorCount - plans.length)
     const status = this.#describeStatus(view, pendingOperatorCount, plans.length)

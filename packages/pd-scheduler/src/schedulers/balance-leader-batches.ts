@@ -56,6 +56,7 @@ export class BatchedLeaderBalancer {
       const explanation = `leader-schedule-limit ${limit} is reached; ${countNeededTransfers(view, true)} transfers pending`
       return { plans: [], explanation, nextRunMs: this.#intervalMs, hasFixedInterval: true, hasScanned: false }
     }
+
     const plans = planBatch(view, random, { maxCount, ranges, attemptLimits: this.#attemptLimits })
     this.#intervalMs = plans.length > 0 ? minIntervalMs : Math.min(maxIntervalMs, this.#intervalMs * idleBackoffFactor)
     const result = { plans, nextRunMs: this.#intervalMs, hasFixedInterval: true, hasScanned: true }
@@ -63,6 +64,7 @@ export class BatchedLeaderBalancer {
       const summary = 'found no leader to transfer between stores that differ by more than the tolerance'
       return { ...result, explanation: withExclusions(describeLeaderExclusions(view), summary) }
     }
+
     const pendingOperatorCount = Math.max(plans.length, countNeededTransfers(view, true))
     if (plans.length === maxWaiting && maxWaiting < batch) {
       const explanation = `scheduler-max-waiting-operator ${maxWaiting} truncates the batch of ${batch}`
@@ -103,6 +105,7 @@ function planBatch(view: ClusterView, random: Random, options: BatchOptions): Op
       find: (store: StoreView) => batch.transferLeaderIn(store),
     },
   ]
+
   while (plans.length < maxCount && directions.some(({ stores }) => stores.length > 0)) {
     for (const direction of directions) {
       if (plans.length === maxCount) break
@@ -110,6 +113,7 @@ function planBatch(view: ClusterView, random: Random, options: BatchOptions): Op
       direction.stores.sort((left, right) => direction.sign * (batch.loads.score(left) - batch.loads.score(right)))
       const store = direction.stores[0]
       if (store === undefined) continue
+
       const attemptLimit = attemptLimits.get(store.id) ?? maxAttempts
       let plan: OperatorPlan | undefined
       for (let attempt = 0; attempt < attemptLimit && plan === undefined; attempt++) plan = direction.find(store)

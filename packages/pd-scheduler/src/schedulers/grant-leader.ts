@@ -44,6 +44,7 @@ function grantLeaders(
   const plannedRegionIds = new Set<number>()
   const isGranted = ({ region }: RegionState, id: StoreId) =>
     stores.some((store) => store.id === id && isRegionInRanges(region, store.ranges))
+
   for (const { id, ranges } of stores) {
     const store = view.store(id)
     if (store?.state !== 'Up' || store.isBusy || store.isLeaderAvoided) continue
@@ -56,10 +57,12 @@ function grantLeaders(
       if (plannedRegionIds.has(region.id) || view.hasOperator(region.id) || !view.hasLeaderStream(state)) continue
       if (isSchedulingDenied(region, view.labels) || !rulesAllowLeader(state, id, view)) continue
       if (!caughtUpFollowers(state).includes(id)) continue
+
       plannedRegionIds.add(region.id)
       plans.push(createTransferPlan(state, id, 'grant-leader'))
     }
   }
+
   if (plans.length > 0) return { plans, pendingOperatorCount: plans.length, nextRunMs: idleIntervalMs }
   const storeIdList = stores.map(({ id }) => id).join(', ')
   return {

@@ -36,6 +36,7 @@ export const scatterRangeScheduler: SchedulerType = {
     if (name === '') throw new InvalidSchedulerError(typeName, 'the range name is empty')
     if (range.end.length > 0 && compareBytes(range.start, range.end) >= 0)
       throw new InvalidSchedulerError(typeName, 'the start key must be less than the end key')
+
     // Operator influence is not counted here, so new operators are planned only after the previous ones have finished.
     let inflightRegionIds: readonly RegionId[] = []
     return {
@@ -46,6 +47,7 @@ export const scatterRangeScheduler: SchedulerType = {
       plan(view, { random, freeSlots }) {
         inflightRegionIds = inflightRegionIds.filter((id) => view.hasOperator(id))
         if (inflightRegionIds.length > 0) return inFlightResult(inflightRegionIds.length)
+
         const plans = new RangeBalancer(view, range, name, random).planOperators(
           Math.min(freeSlots, maxConcurrentOperators),
         )

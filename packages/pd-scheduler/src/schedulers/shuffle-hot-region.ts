@@ -15,6 +15,7 @@ export const shuffleHotRegionScheduler: SchedulerType = {
   isDefault: false,
   create(input): SchedulerInstance {
     const limit = parseSetting(name, v.optional(jsonInteger('limit should be a positive integer', 1), 1), input.limit)
+
     return {
       name,
       kind: 'hot-region',
@@ -27,6 +28,7 @@ export const shuffleHotRegionScheduler: SchedulerType = {
           const source = view.store(state.leader?.storeId ?? 0)
           const targets = source === undefined ? [] : replicaTargets(view, state, source)
           if (source === undefined || targets.length === 0) continue
+
           const target = targets[randomBelow(random, targets.length)]!
           const descriptor = { desc: 'random-move-hot-leader', kind: 'hot-region' } as const
           return {
@@ -35,6 +37,7 @@ export const shuffleHotRegionScheduler: SchedulerType = {
             hasFixedInterval: true,
           }
         }
+
         return {
           plans: [],
           pendingOperatorCount: 0,

@@ -18,6 +18,7 @@ export const shuffleLeaderScheduler: SchedulerType = {
   create(input): SchedulerInstance {
     const settings = { name, ranges: input.ranges ?? [allKeysJson] }
     const ranges = parseKeyRanges(name, settings.ranges)
+
     return {
       name,
       kind: 'leader',
@@ -27,6 +28,7 @@ export const shuffleLeaderScheduler: SchedulerType = {
         const target = targets.length === 0 ? undefined : targets[randomBelow(random, targets.length)]
         if (target === undefined)
           return { plans: [], explanation: 'no store can accept leaders', nextRunMs: idleIntervalMs }
+
         for (const state of sampleRegions(view.regions.followersOn(target.id), view, random)) {
           if (
             !isRegionInRanges(state.region, ranges) ||
@@ -42,6 +44,7 @@ export const shuffleLeaderScheduler: SchedulerType = {
             hasFixedInterval: true,
           }
         }
+
         return {
           plans: [],
           explanation: `store ${target.id} has no follower that can become the leader`,

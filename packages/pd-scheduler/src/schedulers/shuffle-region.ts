@@ -31,6 +31,7 @@ export const shuffleRegionScheduler: SchedulerType = {
       const peer = region.peers.find(({ storeId }) => storeId === id)
       return allowed.includes(peer?.id === leader?.id ? 'leader' : peer?.role === 'learner' ? 'learner' : 'follower')
     }
+
     return {
       name,
       kind: 'region',
@@ -39,6 +40,7 @@ export const shuffleRegionScheduler: SchedulerType = {
         const stores = view.stores.filter(({ state }) => state === 'Up')
         const source = stores.length === 0 ? undefined : stores[randomBelow(random, stores.length)]
         if (source === undefined) return { plans: [], explanation: 'no store is up', nextRunMs: idleIntervalMs }
+
         for (const list of [view.regions.followersOn(source.id), view.regions.leadersOn(source.id)]) {
           for (const state of sampleRegions(list, view, random)) {
             if (!isRegionInRanges(state.region, ranges) || !isAllowed(state, source.id)) continue
@@ -49,6 +51,7 @@ export const shuffleRegionScheduler: SchedulerType = {
             return { plans: [plan], nextRunMs: shuffleIntervalMs, hasFixedInterval: true }
           }
         }
+
         return {
           plans: [],
           explanation: `store ${source.id} has no replica that could move`,
