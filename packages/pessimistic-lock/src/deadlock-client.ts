@@ -50,10 +50,12 @@ export function inProcessDeadlockClient(stores: Iterable<DeadlockServer>): Deadl
     const all = [...stores]
     return all.find(({ isLeader }) => isLeader) ?? all[0]
   }
+
   return {
     connect({ onDeadlock }) {
       const leader = findLeader()
       if (leader === undefined) return undefined
+
       let isClosed = false
       return {
         send(request) {

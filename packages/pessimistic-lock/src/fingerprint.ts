@@ -23,6 +23,7 @@ export function fingerprint64(key: Uint8Array): bigint {
   const { length } = key
   const fetch64 = (offset: number) => view.getBigUint64(offset, true)
   if (length > 64) return hashLong(fetch64, length)
+
   const factor = k2 + BigInt(length) * 2n
   if (length > 16) {
     const a = fetch64(0) * (length > 32 ? k2 : k1)
@@ -31,6 +32,7 @@ export function fingerprint64(key: Uint8Array): bigint {
     const y = (rotate((a + b) & mask, 43n) + rotate(c & mask, 30n) + fetch64(length - 16) * k2) & mask
     const z = hashLen16(y, (a + rotate((b + k2) & mask, 18n) + c) & mask, factor)
     if (length <= 32) return z
+
     const e = fetch64(16) * factor
     const f = fetch64(24)
     const g = (y + fetch64(length - 32)) * factor
@@ -41,15 +43,18 @@ export function fingerprint64(key: Uint8Array): bigint {
       factor,
     )
   }
+
   if (length >= 8) {
     const a = (fetch64(0) + k2) & mask
     const b = fetch64(length - 8)
     return hashLen16((rotate(b, 37n) * factor + a) & mask, ((rotate(a, 25n) + b) * factor) & mask, factor)
   }
+
   if (length >= 4) {
     const first = BigInt(length) + (BigInt(view.getUint32(0, true)) << 3n)
     return hashLen16(first, BigInt(view.getUint32(length - 4, true)), factor)
   }
+
   if (length === 0) return k2
   const y = BigInt(key[0]! + (key[length >> 1]! << 8))
   const z = BigInt(length + (key[length - 1]! << 2))
