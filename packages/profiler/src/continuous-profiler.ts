@@ -229,11 +229,13 @@ class ProcessProfiler implements AdjustableProfiler {
     checkArgument('durationMs', durationMs, is.anyNumber)
     if (signal !== undefined) checkArgument('signal', signal, is.abortSignal)
     this.#closeController.signal.throwIfAborted()
+
     const { clock, describeActivity } = this.#deps
     if (kind === 'activity') {
       return new TextEncoder().encode(formatActivity({ ...readActivity(), service: describeActivity() }))
     }
     if (kind === 'heap') return encodeChunks((await this.#heapSampler()).capture(clock.unixMs()))
+
     if (this.#cpuCaptureCount >= maxCpuCaptureCount)
       throw new ProfilerError(
         'PROFILER_BUSY',
@@ -281,6 +283,7 @@ class ProcessProfiler implements AdjustableProfiler {
         reportError(error)
         return undefined
       })
+
       const monitor = openLoopMonitor()
       const deps = {
         ...this.#deps,

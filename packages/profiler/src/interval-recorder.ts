@@ -154,10 +154,12 @@ export class IntervalRecorder {
     }
     // A recorder that is closed right after it started has nothing to store.
     if (times.durationMs === 0) return
+
     const load = monitor.take()
     const decision = checkOverload(load, this.#options.maxOverloadDelayMs, this.#isOverloaded)
     this.#isOverloaded = decision.isOverloaded
     this.#lastIntervalLoad = load
+
     const entry = { kind: 'cpu', thread: 'main', ...times, load } as const
     const { skipReason: reason } = decision
     if (reason !== undefined) {
@@ -166,6 +168,7 @@ export class IntervalRecorder {
       this.#enqueue(() => store.put({ ...entry, state: 'skipped', reason }, new Uint8Array()))
       return
     }
+
     workers.broadcast({ type: 'take' })
     this.#requestedTimes = times
     const chunks = this.#recorder.take(times)

@@ -28,11 +28,13 @@ export function openLoopMonitor(): LoopMonitor {
   let previousUtilization = performance.eventLoopUtilization()
   // Node measures the time between samples, so a loop without any delay reports `resolutionMs`.
   const delayMs = (ns: number) => Math.max(0, Math.round(ns / nanosPerMs - resolutionMs))
+
   return {
     take() {
       const currentUtilization = performance.eventLoopUtilization()
       const { utilization } = performance.eventLoopUtilization(currentUtilization, previousUtilization)
       previousUtilization = currentUtilization
+
       const isEmpty = histogram.count === 0
       const load: LoopLoad = {
         delayP99Ms: isEmpty ? 0 : delayMs(histogram.percentile(99)),

@@ -33,12 +33,14 @@ export function addCpuProfile(builder: ProfileBuilder, profile: Profiler.Profile
   const stacks = buildStacks(builder, nodes)
   const idleNodeIds = new Set(nodes.filter(isIdle).map(({ id }) => id))
   const injectedNodeIds = new Set(nodes.filter(isInjected).map(({ id }) => id))
+
   const sums = new Map<number, { count: number; us: number }>()
   let timeUs = startTime
   const times = timeDeltas.map((delta) => (timeUs += delta))
   const realSamples = samples
     .map((node, index) => ({ node, at: times[index]! }))
     .filter(({ node }) => !injectedNodeIds.has(node))
+
   for (const [index, { node, at }] of realSamples.entries()) {
     const startUs = index === 0 ? startTime : at
     // V8 can report samples out of order by a few microseconds.
@@ -50,6 +52,7 @@ export function addCpuProfile(builder: ProfileBuilder, profile: Profiler.Profile
       sum.us += durationUs
     }
   }
+
   for (const [node, { count, us }] of sums) {
     const stack = stacks.get(node)!
     // Samples of the root itself have no stack.

@@ -37,6 +37,7 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
   })
   const session = new inspector.Session()
   session.connect()
+
   const namePrefix = `stratakv ${random.uint32()}`
   const activeNames = new Set<string>()
   const finishedProfiles = new Map<string, Profiler.Profile>()
@@ -47,6 +48,7 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
   })
   session.post('Profiler.enable')
   session.post('Profiler.setSamplingInterval', { interval: Math.round(1e6 / frequencyHz) })
+
   const end = (name: string): Profiler.Profile => {
     inspector.console.profileEnd(name)
     activeNames.delete(name)
@@ -55,12 +57,14 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
     if (profile === undefined) throw new ProfilerError('PROFILER_CPU_UNAVAILABLE', 'the inspector returned no profile')
     return profile
   }
+
   const close = () => {
     process.off('exit', close)
     session.disconnect()
   }
   // `process.exit` frees the platform that V8's sampling thread uses, and that thread would then crash the process.
   process.on('exit', close)
+
   return {
     begin() {
       const name = `${namePrefix} ${startedCount++}`

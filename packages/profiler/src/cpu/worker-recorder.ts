@@ -51,6 +51,7 @@ export interface WorkerResponse {
  */
 export function profileThread(port: MessagePort): void {
   checkArgument('port', port, is.anyObject)
+
   let recording: { readonly sampler: CpuSampler; readonly recorder: WindowRecorder } | undefined
   const begin = async (frequencyHz: number) => {
     const sampler = await openCpuSampler(systemRandom(), frequencyHz)
@@ -68,6 +69,7 @@ export function profileThread(port: MessagePort): void {
     recording?.sampler.close()
     recording = undefined
   }
+
   const handle = async (command: WorkerCommand) => {
     if (command.type === 'begin') await begin(command.frequencyHz)
     else if (command.type === 'take') send()
@@ -78,6 +80,7 @@ export function profileThread(port: MessagePort): void {
       recording?.recorder.mergeFinishedWindows()
     }
   }
+
   // On failure the worker continues without profiling. If the inspector is missing, the main thread reports that.
   port.on('message', (command: WorkerCommand) => void handle(command).catch(() => port.close()))
   port.unref()

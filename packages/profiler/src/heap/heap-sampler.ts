@@ -56,6 +56,7 @@ async function openPprofSampler(): Promise<HeapSampler | undefined> {
   // The package is CommonJS, and fails to load if it has no binary for this platform.
   const module = await import('@datadog/pprof').catch(() => undefined)
   if (module === undefined) return undefined
+
   const { heap } = module.default ?? module
   heap.start(samplingIntervalBytes, maxStackDepth)
   return {
@@ -76,6 +77,7 @@ async function openPprofSampler(): Promise<HeapSampler | undefined> {
         for (const { sizeBytes, count } of allocations) builder.add(stack, [count, sizeBytes * count])
         for (const child of children) addNode(child, stack)
       }
+
       // `@datadog/pprof` can build a pprof profile itself, but that blocks the thread several times longer.
       for (const child of (heap.v8Profile() as AllocationNode).children) addNode(child, 0)
       const external = builder.stack(0, builder.frame({ name: '(external)', file: '', line: 0 }))

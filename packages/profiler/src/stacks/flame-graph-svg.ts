@@ -27,6 +27,7 @@ const colors: Readonly<Record<FunctionInfo['kind'], string>> = {
 export function renderFlameGraphSvg(tree: StackTree, title: string): string {
   checkArgument('tree', tree, stackTreeCheck)
   checkArgument('title', title, is.string)
+
   const { root } = tree
   const boxes: string[] = []
   let maxDepth = 0
@@ -37,6 +38,7 @@ export function renderFlameGraphSvg(tree: StackTree, title: string): string {
     boxes.push(
       renderBox(node, formatShare(node, root), { left, top: titleHeight + depth * rowHeight, width: boxWidth }),
     )
+
     let calleeLeft = left
     for (const callee of [...node.callees.values()].sort((left, right) => right.total - left.total)) {
       draw(callee, calleeLeft, depth + 1)
@@ -44,6 +46,7 @@ export function renderFlameGraphSvg(tree: StackTree, title: string): string {
     }
   }
   draw({ ...root, name: root.total === 0 ? 'nothing was recorded' : 'all' }, 0, 0)
+
   const height = titleHeight + (maxDepth + 1) * rowHeight
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${graphWidth} ${height}" width="${graphWidth}" height="${height}"`,

@@ -136,10 +136,12 @@ export class ProfileBuilder {
       }))
       yield createProfileChunk({ sample })
     }
+
     let id = 1
     for (const locations of chunked(this.#locations)) {
       yield createProfileChunk({ location: locations.map((line) => ({ id: id++, line: [line] })) })
     }
+
     for (const functions of chunked(this.#functions)) {
       const functionMessages = functions.map(([key, functionId]) => {
         const [name, filename] = key.split(' ').map(Number) as [number, number]
@@ -147,6 +149,7 @@ export class ProfileBuilder {
       })
       yield createProfileChunk({ function: functionMessages })
     }
+
     const toValueType = ({ type, unit }: SampleType) => ({ type: strings.dedup(type), unit: strings.dedup(unit) })
     // The chunk with the string table comes last, because the other chunks add strings to it.
     yield new Profile({

@@ -51,6 +51,7 @@ export function stackTree(profile: Profile, type: string, divisor = 1): StackTre
   const tree = { root, sampleValue: Number(profile.period) / divisor }
   const typeIndex = profile.sampleType.findIndex((sampleType) => strings[Number(sampleType.type)] === type)
   if (typeIndex < 0) return tree
+
   const functions = new Map(
     Array.from(framesOf(profile), ([id, frames]) => [
       id,
@@ -60,6 +61,7 @@ export function stackTree(profile: Profile, type: string, divisor = 1): StackTre
       }),
     ]),
   )
+
   for (const { locationId, value: values } of profile.sample) {
     const value = Number(values[typeIndex] ?? 0) / divisor
     if (value === 0) continue

@@ -62,11 +62,13 @@ export async function mergeOldestHour(
   const entries = store.list({ kind: 'cpu', ...(last && { from: last.beginMs }) })
   const hour = oldestMergeableHour(entries, now, last)
   if (hour === undefined) return last
+
   const { thread, beginMs } = hour
   const { merger, count } = await mergeStoredProfiles(
     store,
     store.list({ kind: 'cpu', thread, from: beginMs, to: beginMs + hourMs }),
   )
+
   const entry = { kind: 'cpu', thread, unixMs: beginMs, durationMs: hourMs } as const
   // Store an entry even if no profile was readable. Otherwise the same hour would be retried forever.
   if (count === 0) {

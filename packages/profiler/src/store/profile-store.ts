@@ -136,6 +136,7 @@ export class ProfileStore {
     const { fileSystem: fs, clock } = this.#deps
     const location = segmentLocation(this.#options.directory, tier, entry.unixMs)
     const findSegment = () => this.#segments.find(({ path }) => path === location.path)
+
     let reason = this.#failure !== undefined && clock.now() < this.#failure.until ? this.#failure.reason : undefined
     try {
       reason ??= await this.reclaimSpace()
@@ -151,10 +152,12 @@ export class ProfileStore {
       if (!(error instanceof StrataError)) throw error
       reason = error.message
     }
+
     if (reason !== this.#failure?.reason) this.#deps.onErrorChange(reason)
     if (this.#failure === undefined || clock.now() >= this.#failure.until) {
       this.#failure = { reason, until: clock.now() + backoffMs }
     }
+
     if (findSegment() === undefined) this.#segments.push(new Segment(fs, location))
     findSegment()!.addInMemory(entry.state === 'finished' ? { ...entry, state: 'failed', reason, byteCount: 0 } : entry)
   }
