@@ -48,6 +48,7 @@ export async function scanBatches(file: File, header: FileHeader, options: ScanO
   const batches: ScannedBatch[] = []
   let offset = header.lengthBytes
   let error: ScanError | undefined
+
   while (offset < fileBytes) {
     const start =
       peekBatchStart(readAhead, offset) ?? (await readBatchStart(readAhead, offset, header.alignmentBytes, fileBytes))
@@ -63,6 +64,7 @@ export async function scanBatches(file: File, header: FileHeader, options: ScanO
       }
       break
     }
+
     let isBlockCorrupt = false
     const blockBytes = batch.footerOffset - batchHeaderBytes
     if (options.blockChecksum !== undefined && blockBytes > 0) {
@@ -70,6 +72,7 @@ export async function scanBatches(file: File, header: FileHeader, options: ScanO
       const block = readAhead.peek(blockStart, blockBytes) ?? (await readAhead.load(blockStart, blockBytes))
       isBlockCorrupt = !isBlockValid(block, options.blockChecksum)
     }
+
     const footerBytes = batch.totalBytes - batch.footerOffset
     const footerStart = batchOffset + batch.footerOffset
     // Await only if the bytes have to be read. A file can have a million batches, and one microtask per batch would add
@@ -79,6 +82,7 @@ export async function scanBatches(file: File, header: FileHeader, options: ScanO
       error = { offset, detail: 'file was truncated during the scan' }
       break
     }
+
     batches.push({ offset: batchOffset, header: batch, footer: footers.add(footer), isBlockCorrupt })
     offset = batchOffset + batch.totalBytes
   }

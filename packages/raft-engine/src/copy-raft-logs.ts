@@ -85,16 +85,19 @@ export async function copyRaftLogs(
       'RAFT_LOG_UNFINISHED_COPY',
       'the source is itself an unfinished copy: copy from the original source instead',
     )
+
   await clearTarget(target)
   const regions = listRegions(source)
   const writer = new CopyWriter(target, regions, options)
   await target.write([{ type: 'put', regionId: markerRegionId, key: markerKey, value: markerValue }], { sync: true })
+
   for (const region of regions) {
     await copyRegion(source, region, writer)
     writer.regionDone()
   }
   await writer.flush()
   await writer.waitForLastWrite()
+
   checkUnchanged(source, regions)
   await target.sync()
   await target.write([{ type: 'clean', regionId: markerRegionId }], { sync: true })

@@ -233,6 +233,7 @@ export class MemTable {
           this.locations.blockOffset(position) === old.blockOffset
         // This entry was overwritten during the rewrite, and so were all later entries.
         if (!canMove) break
+
         this.#counts.subtract(old.slot, 1)
         this.locations.replace(position, block, begin, end - begin)
         this.rewriteCount = Math.max(this.rewriteCount, position + 1)
@@ -240,6 +241,7 @@ export class MemTable {
       }
       begin = end
     }
+
     this.#counts.add(block.slot, movedCount)
     this.#counts.addDead('rewrite', run.count - movedCount)
     return movedCount

@@ -45,9 +45,11 @@ export class RaftEngineMetrics {
       help: 'Ratio of compressed to uncompressed size of an entries block',
       buckets: Array.from({ length: 20 }, (_, step) => (step + 1) / 20),
     })
+
     this.#allocate = histogram('allocate_log_duration_seconds', 'Duration of preallocating log file space')
     this.#sync = histogram('sync_log_duration_seconds', 'Duration of a log sync')
     this.#rotate = histogram('rotate_log_duration_seconds', 'Duration of a log file rotation')
+
     this.#readEntry = histogram('read_entry_duration_seconds', 'Duration of reading entries')
     this.#readEntryCount = telemetry.histogram({
       name: 'raft_engine_read_entry_count',
@@ -55,6 +57,7 @@ export class RaftEngineMetrics {
       buckets: Array.from({ length: 20 }, (_, power) => 2 ** power),
     })
     this.#readMessage = histogram('read_message_duration_seconds', 'Duration of reading a value')
+
     this.#purge = histogram('purge_duration_seconds', 'Duration of a purge')
     this.#rewriteAppend = histogram('rewrite_append_duration_seconds', 'Duration of rewriting the append queue')
     this.#rewriteRewrite = histogram('rewrite_rewrite_duration_seconds', 'Duration of rewriting the rewrite queue')
@@ -63,6 +66,7 @@ export class RaftEngineMetrics {
       help: 'Bytes rewritten by purge, by source queue',
       labels: ['type'],
     })
+
     const gauge = (name: string, help: string) =>
       telemetry.gauge({ name: `raft_engine_${name}`, help, labels: ['type'] })
     this.#fileCount = gauge('log_file_count', 'Number of log files per queue')

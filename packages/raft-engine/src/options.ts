@@ -113,9 +113,11 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
     check(Number.isSafeInteger(value) && value >= min && value <= max, key, value, expected)
     return value
   }
+
   const { directory, spillDirectory, memoryLimit } = options
   check(directory !== '', 'dir', directory, 'a directory path')
   check(spillDirectory !== directory, 'spill-dir', spillDirectory, 'a directory other than raft-engine.dir')
+
   const recoveryMode = options.recoveryMode ?? 'tolerate-tail-corruption'
   check(
     ['absolute-consistency', 'tolerate-tail-corruption', 'tolerate-any-corruption'].includes(recoveryMode),
@@ -125,6 +127,7 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
   )
   const formatVersion = options.formatVersion ?? 2
   check(formatVersion === 1 || formatVersion === 2, 'format-version', formatVersion, '1 or 2')
+
   const targetFileSize = checkSize(
     'target-file-size',
     options.targetFileSize ?? MiB(128),
@@ -140,6 +143,7 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
   )
   const garbageRatio = options.purgeRewriteGarbageRatio ?? 0.6
   check(garbageRatio >= 0 && garbageRatio <= 1, 'purge-rewrite-garbage-ratio', garbageRatio, '0 to 1')
+
   const enableLogRecycle = options.enableLogRecycle ?? formatVersion === 2
   check(
     !(enableLogRecycle && formatVersion === 1),
@@ -154,6 +158,7 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
     prefillForRecycle,
     'false when raft-engine.enable-log-recycle is false',
   )
+
   return {
     directory,
     ...(spillDirectory !== undefined && { spillDirectory }),

@@ -28,6 +28,7 @@ export class PendingLogRanges {
       undo.push([regionId, this.#pending.has(regionId), this.#pending.get(regionId)])
       this.#pending.set(regionId, range)
     }
+
     try {
       for (const change of changes) {
         assert(isNonNegativeInteger(change.regionId), 'region id must be a non-negative safe integer')

@@ -375,12 +375,14 @@ class RaftEngineImpl implements RaftEngine {
     checkArgument('from', from, is.unsigned)
     checkArgument('to', to, is.unsigned)
     if (from >= to) return []
+
     const region = this.#region(regionId)
     const firstIndex = region?.firstIndex
     if (region === undefined || firstIndex === undefined) throw raftLogUnavailableError(regionId, from, undefined)
     if (from < firstIndex) throw raftLogCompactedError(regionId, from, firstIndex)
     const lastIndex = region.lastIndex!
     if (to > lastIndex + 1) throw raftLogUnavailableError(regionId, Math.max(from, lastIndex + 1), lastIndex)
+
     const { clock, metrics } = this.#components
     const started = clock.now()
     const result = this.#components.entryReader.read(region, region.positionOf(from), to - from, maxBytes)

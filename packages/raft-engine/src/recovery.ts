@@ -65,6 +65,7 @@ export async function recoverQueue(
       nextIndex++
     }
   }
+
   try {
     for (const [index, fileInfo] of fileInfos.entries()) {
       readAhead()
@@ -125,10 +126,12 @@ async function openFile(
       if (!mayBeNew || mode === 'absolute-consistency' || (!isLast && mode !== 'tolerate-any-corruption')) {
         throw new RaftLogCorruptionError(path, 0, header.detail)
       }
+
       const kind = isLast ? 'torn-tail' : 'corruption'
       report({ kind, path, offset: 0, lengthBytes: sizeBytes, detail: header.detail, backupPath: undefined })
       return { handle, header: await reinitializeFile(handle, options), scan: undefined }
     }
+
     const scan = await scanBatches(handle, header, {
       minReadBytes: options.recoveryReadBlockSize,
       // Only the last file can contain torn writes, because every other file was synced before its successor was

@@ -166,6 +166,7 @@ export class RecycledFiles {
           ),
         )
       : 0
+
     let nextSeq = 1
     for (const { directory, path } of reservedPaths) {
       const sizeBytes = (await this.#fileSystem.stat(path))?.sizeBytes ?? 0
@@ -173,6 +174,7 @@ export class RecycledFiles {
       else await this.#fileSystem.remove(path)
       nextSeq = Math.max(nextSeq, 1 + (parseReservedSeq(path) ?? 0))
     }
+
     while (this.#pool.length < targetCount) {
       const created = await this.#createReserved(nextSeq++)
       // The disk is full. That is tolerable: with fewer recycled files, writes are merely slower.

@@ -225,6 +225,7 @@ export class Rewriter {
       await this.#deps.syncAppended()
       const payloads: Uint8Array[][] = []
       for (const { entries } of plans) payloads.push(await this.#readPayloads(entries))
+
       const { sealed, file, offset } = await this.#writeBatch((writer) => {
         if (group !== undefined) {
           const { key, value } = encodeGroupMarker(group.position)
@@ -236,6 +237,7 @@ export class Rewriter {
         }
       })
       metrics.observeRewrite(plans[0]!.queue, clock.now() - started, sealed.totalBytes)
+
       const block = {
         slot: file.slot,
         offset: offset + batchHeaderBytes,

@@ -171,6 +171,7 @@ export class WriteGroup {
       storedBytes: sealed.entriesBlockBytes,
       isCompressed: sealed.compression === 'lz4',
     }
+
     let begin = 0
     for (const { changes } of writes) {
       for (const change of changes) {

@@ -141,6 +141,7 @@ export class WriteQueue {
         if (this.#next === undefined && this.#waiting.length === 0) break
         await waitForMoreWrites()
       }
+
       const pending = this.#takeNext()
       if (pending === undefined) continue
       const writing = this.#write(pending)
@@ -148,6 +149,7 @@ export class WriteQueue {
       if (this.#waiting.length > 0 && !this.#isWaitingForMoreWrites) void this.#preassembleNextGroup()
       written = (await writing) ? pending : undefined
     }
+
     this.#running = undefined
     // A write may have arrived after the last check.
     if (this.#waiting.length > 0) this.#running = this.#run()
@@ -193,6 +195,7 @@ export class WriteQueue {
     const { clock, poison } = this.#deps
     const started = clock.now()
     const hasGroupInFlight = this.#inFlight !== undefined
+
     let taken = 0
     const maxCount = this.#individualRetryCount > 0 ? 1 : this.#waiting.length
     while (taken < maxCount && (this.#next?.group.payloadBytes ?? 0) < maxBytes) {
@@ -209,6 +212,7 @@ export class WriteQueue {
         write.reject(error)
         continue
       }
+
       taken++
       try {
         this.#next.group.add(write)
@@ -220,6 +224,7 @@ export class WriteQueue {
       }
     }
     this.#dequeueWaiting(taken)
+
     const pending = this.#next
     if (pending === undefined) return
     if (pending.group.writes.length === 0) {
@@ -227,6 +232,7 @@ export class WriteQueue {
       this.#next = undefined
       return
     }
+
     const { group } = pending
     const inFlightBytes = this.#inFlight?.group.payloadBytes
     try {

@@ -40,12 +40,14 @@ export function decodeBatchHeader(bytes: Uint8Array, at: number): BatchHeader | 
       detail: `truncated batch header: ${available} of 16 bytes`,
     }
   }
+
   const totalBytes = readUint56(bytes, at)
   const type = bytes[at + 7]!
   if (type > 1) return { errorKind: 'compression', offset: 7, detail: `unknown compression type ${type}` }
   if (!(totalBytes >= batchHeaderBytes + minFooterBytes && totalBytes <= Number.MAX_SAFE_INTEGER)) {
     return { errorKind: 'length', offset: 0, detail: `invalid batch length ${totalBytes}` }
   }
+
   const footerOffset = bytes[at + 8]! * 2 ** 56 + readUint56(bytes, at + 9)
   const entriesBytes = footerOffset - batchHeaderBytes
   const isPlausible = entriesBytes === 0 || entriesBytes > batchChecksumBytes
@@ -56,6 +58,7 @@ export function decodeBatchHeader(bytes: Uint8Array, at: number): BatchHeader | 
       detail: `invalid footer offset ${footerOffset} in a batch of ${totalBytes} bytes`,
     }
   }
+
   const compression = type === compressionTypes.lz4 ? 'lz4' : 'none'
   return {
     totalBytes,

@@ -101,16 +101,19 @@ export class BatchReader {
     const count = cursor.next()
     if (count < 0) return this.#varintError(count, 'length', 'an entry count')
     if (count === 0) return undefined
+
     const firstIndex = cursor.next()
     if (firstIndex < 0) return this.#varintError(firstIndex, 'index', 'an index')
     // Compare by subtraction, because a sum above 2^53 would be rounded.
     if (firstIndex > Number.MAX_SAFE_INTEGER - (count - 1)) {
       return this.#createError('index', `index overflow: ${count} entries starting at ${firstIndex}`)
     }
+
     // Each end offset occupies at least one byte, which bounds the allocation that a corrupt count can cause.
     if (count > cursor.end - cursor.at) return this.#truncatedError(`the end offsets of ${count} entries`)
     if (count > this.#endOffsets.length)
       this.#endOffsets = new Uint32Array(Math.max(count, this.#endOffsets.length * 2))
+
     const ends = this.#endOffsets
     const begin = this.#entriesEnd
     let previous = begin
@@ -126,6 +129,7 @@ export class BatchReader {
       ends[entry] = end
       previous = end
     }
+
     this.#entriesEnd = previous
     visitor?.entries(regionId, firstIndex, count, begin, ends)
     return undefined
@@ -158,6 +162,7 @@ export class BatchReader {
       if (operation < 0) return this.#truncatedError('a key operation')
       return this.#createError('key-operation', `unknown key operation ${operation}`)
     }
+
     const cursor = this.#cursor
     const keyError = this.#skipBytes('a key')
     if (keyError !== undefined) return keyError
@@ -167,6 +172,7 @@ export class BatchReader {
       visitor?.delete(regionId, cursor.bytes.subarray(keyBegin, keyEnd))
       return undefined
     }
+
     const valueError = this.#skipBytes('a value')
     if (valueError !== undefined) return valueError
     visitor?.put(
@@ -222,11 +228,13 @@ export function readEntriesBlock(
   const end = stored.length - batchChecksumBytes
   if (end < 1)
     return { errorKind: 'short', offset: stored.length, detail: `truncated entries block of ${stored.length} bytes` }
+
   const block = stored.subarray(0, end)
   const expected = readU32(stored, end)
   const computed = checksum.crc32(block)
   if (expected !== computed) return checksumMismatch('entries', end, expected, computed)
   if (compression === 'none') return block
+
   if (end <= rawLengthBytes) return { errorKind: 'lz4', offset: end, detail: `truncated LZ4 block of ${end} bytes` }
   const rawLength = readU32(block, 0)
   if (rawLength > maxBatchEntriesBytes) {

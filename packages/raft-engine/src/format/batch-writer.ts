@@ -178,6 +178,7 @@ export class LogBatchWriter {
     assert(this.#isOpen, 'begin() must be called before seal()')
     assert(this.#items.count > 0, 'a batch must have at least one item')
     this.#isOpen = false
+
     const offset = this.#batchStart
     const itemCount = this.#items.count
     const entriesBytes = this.#entriesBytes
@@ -186,20 +187,24 @@ export class LogBatchWriter {
     const storedBytes = compressedBytes === 0 ? entriesBytes : compressedBytes
     const entriesBlockBytes = storedBytes === 0 ? 0 : storedBytes + batchChecksumBytes
     const footerOffset = batchHeaderBytes + entriesBlockBytes
+
     const memory = this.#kernels.view()
     let at = offset + batchHeaderBytes + storedBytes
     if (storedBytes > 0) {
       putU32(memory, at, this.#crc32(offset + batchHeaderBytes, storedBytes))
       at += batchChecksumBytes
     }
+
     at = putVarint(memory, at, itemCount)
     this.#items.copyTo(memory, at)
     at += this.#items.lengthBytes
     const unsignedCrc = this.#crc32(offset + footerOffset, at - offset - footerOffset)
     putU32(memory, at, unsignedCrc)
     at += batchChecksumBytes
+
     const totalBytes = at - offset
     putHeader(memory, offset, totalBytes, compressionTypes[compression], footerOffset)
+
     this.#batchStart = at
     this.#items.clear()
     this.#entriesBytes = 0
@@ -306,6 +311,7 @@ export class LogBatchWriter {
     const { compressionThresholdBytes, compressionAcceleration } = this.#options
     if (compressionThresholdBytes === 0 || lengthBytes < compressionThresholdBytes) return 0
     if (lengthBytes > maxCompressorRawBytes) return 0
+
     const { customCompressor } = this.#deps
     const target = source + lengthBytes
     const targetEnd = target + (customCompressor?.compressBound(lengthBytes) ?? lz4CompressBound(lengthBytes))
@@ -315,6 +321,7 @@ export class LogBatchWriter {
       if (!(error instanceof KernelMemoryError)) throw error
       return 0
     }
+
     const memory = this.#kernels.view()
     const blockBytes =
       customCompressor?.compressInto(
@@ -324,6 +331,7 @@ export class LogBatchWriter {
         compressionAcceleration,
       ) ?? this.#kernels.lz4CompressAt(source, lengthBytes, target, compressionAcceleration)
     if (rawLengthBytes + blockBytes >= lengthBytes) return 0
+
     putU32(memory, source, lengthBytes)
     memory.copyWithin(source + rawLengthBytes, target, target + blockBytes)
     return rawLengthBytes + blockBytes

@@ -290,6 +290,7 @@ class KvRaftLog implements RaftLogEngine {
       }
     }
     if (group.length === 0) return
+
     try {
       if (plan.needsReadSnapshot) this.#readSnapshot = new SharedSnapshot(this.#engine)
       await this.#engine.write(plan.changes, { sync: group.some(({ sync }) => sync) })
@@ -299,6 +300,7 @@ class KvRaftLog implements RaftLogEngine {
       for (const { reject } of group) reject(this.#translateError(error))
       return
     }
+
     for (const [regionId, log] of plan.logs()) {
       if (log === undefined) this.#regions.delete(regionId)
       else this.#regions.set(regionId, log)
@@ -307,6 +309,7 @@ class KvRaftLog implements RaftLogEngine {
     this.#readSnapshot?.release()
     this.#readSnapshot = undefined
     for (const { resolve, writtenBytes } of group) resolve(writtenBytes)
+
     try {
       for (const [regionId, { from, to }] of plan.rangeDeletes())
         await finishCompaction(this.#engine, regionId, from, to)
@@ -327,6 +330,7 @@ class KvRaftLog implements RaftLogEngine {
   ): Promise<readonly Uint8Array[]> {
     const shared = this.#readSnapshot ?? new SharedSnapshot(this.#engine)
     if (shared === this.#readSnapshot) shared.acquire()
+
     try {
       const payloads: Uint8Array[] = []
       let remainingBytes = maxBytes

@@ -49,6 +49,7 @@ export async function recoverRegions(engine: KvEngine, name: string): Promise<Ma
     readonly from: LogIndex
     readonly firstValidIndex: LogIndex
   }[] = []
+
   const iterator = engine.iterate('raft', {
     lowerBound: raftKeysStart,
     upperBound: raftKeysEnd,
@@ -62,6 +63,7 @@ export async function recoverRegions(engine: KvEngine, name: string): Promise<Ma
         found = await iterator.next()
         continue
       }
+
       const { firstIndex, endIndex, firstValidIndex, values } = await readRegion(iterator, key, name)
       if (firstValidIndex !== undefined)
         unfinishedCompactions.push({
@@ -76,6 +78,7 @@ export async function recoverRegions(engine: KvEngine, name: string): Promise<Ma
   } finally {
     iterator.close()
   }
+
   for (const { regionId, from, firstValidIndex } of unfinishedCompactions)
     await finishCompaction(engine, regionId, from, firstValidIndex)
   return logs
@@ -118,6 +121,7 @@ async function readRegion(
     endIndex = last.index + 1
     await iterator.seek(upperBound)
   }
+
   let firstValidIndex: LogIndex | undefined
   const values = new Map<string, RaftLogValue>()
   for (; iterator.valid; await iterator.next()) {

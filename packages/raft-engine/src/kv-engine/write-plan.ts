@@ -129,6 +129,7 @@ class PlannedWrite {
     const isEmpty = countEntries(log) === 0
     if (!isEmpty && firstIndex < log.firstIndex) throw raftLogCompactedError(regionId, firstIndex, log.firstIndex)
     if (!isEmpty && firstIndex > log.endIndex) throw raftLogGapError(regionId, firstIndex, log.endIndex)
+
     let { rangeDelete } = region
     if (rangeDelete !== undefined && firstIndex < rangeDelete.to) {
       // The new entries overlap compacted entries that are still in the engine. The first-index record
@@ -140,12 +141,14 @@ class PlannedWrite {
       // Keep the first-index record up to date, so that recovery does not have to search for the first valid entry.
       rangeDelete = this.#putFirstIndex(regionId, rangeDelete.from, firstIndex)
     }
+
     entries.forEach((entry, at) => void this.#put(entryKey(regionId, firstIndex + at), entry))
     const endIndex = firstIndex + entries.length
     if (!isEmpty) {
       for (let index = endIndex; index < log.endIndex; index++) this.#delete(entryKey(regionId, index))
       this.needsReadSnapshot ||= firstIndex < log.endIndex
     }
+
     const appended = { ...log, firstIndex: isEmpty ? firstIndex : log.firstIndex, endIndex }
     this.planned.set(regionId, { log: appended, rangeDelete })
   }

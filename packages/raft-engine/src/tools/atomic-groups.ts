@@ -36,6 +36,7 @@ export async function findIncompleteGroupBatches(
         const marker = findGroupMarker(list.take())
         if (batch === undefined) break
         if (marker === undefined) continue
+
         const id = batchId(file, batch.offset)
         const batchIds = openGroups.get(marker.groupId)
         if (marker.part === 'begin') {
@@ -53,6 +54,7 @@ export async function findIncompleteGroupBatches(
       await scan.close()
     }
   }
+
   for (const batchIds of openGroups.values()) for (const part of batchIds) incomplete.add(part)
   return incomplete
 }

@@ -190,6 +190,7 @@ class LogChecker {
       const severity = isLoss ? 'error' : 'warning'
       this.#addFinding(severity, 'entries', path, batch.offset, entryData.detail)
     }
+
     const spans = this.#spans[queue]
     for (const item of this.#itemList.take()) {
       if (item.type === 'entries') {
@@ -238,6 +239,7 @@ class LogChecker {
       this.#addFinding(isNew ? 'info' : 'error', 'header', path, 0, `${stop.error.errorKind}: ${stop.error.detail}`)
       return undefined
     }
+
     const { offset, error } = stop
     const remainingBytes = scan.sizeBytes - offset
     const description = `${error.errorKind}: ${error.detail}`
@@ -252,6 +254,7 @@ class LogChecker {
       )
       return tail.resumesAt
     }
+
     if (this.#wasSynced(scan, offset, isLast)) {
       this.#addFinding(
         'error',

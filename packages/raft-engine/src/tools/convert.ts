@@ -90,15 +90,18 @@ async function convertLocked(context: LogToolContext, options: ConvertOptions): 
   const { fs } = context
   const { target, version } = options
   if ((await fs.stat(target)) !== undefined) throw new FileExistsError(target)
+
   const { files, totalBytes } = await listLog(fs, options.paths)
   const converter = new LogConverter(
     context,
     version,
     await findIncompleteGroupBatches(context, version === 1 ? files : []),
   )
+
   const tempDirectory = `${target}.part`
   await fs.removeDirectory(tempDirectory)
   await fs.createDirectory(tempDirectory)
+
   const copyProgress = new ToolProgress(options, totalBytes)
   let [bytes, batchCount, skippedCount] = [0, 0, 0]
   for (const [position, file] of files.entries()) {
@@ -114,11 +117,13 @@ async function convertLocked(context: LogToolContext, options: ConvertOptions): 
     skippedCount += copy.skippedCount
   }
   await fs.syncDirectory(tempDirectory)
+
   const verifyProgress = new ToolProgress(options, totalBytes)
   for (const file of files) {
     const path = `${tempDirectory}/${logFileName(file.queue, file.seq)}`
     await converter.verify(file, { ...file, path }, verifyProgress)
   }
+
   await fs.rename(tempDirectory, target)
   await fs.syncDirectory(parentDirectory(target))
   return { fileCount: files.length, batchCount, bytes, skippedCount }
@@ -169,10 +174,12 @@ class LogConverter {
     const signature = batchSignature(this.#version, file.seq)
     let [batchCount, skippedCount] = [0, 0]
     await output.write(encodeFileHeader(this.#version))
+
     for (;;) {
       const batch = await scan.next(this.#itemList)
       const items = this.#itemList.take()
       if (batch === undefined) return { batchCount, skippedCount }
+
       const entryData = unwrapEntries(scan.decodeEntries(batch), file.path, batch.offset)
       let copy: Uint8Array | undefined
       if (this.#skipped.has(batchId(file, batch.offset))) {
@@ -183,6 +190,7 @@ class LogConverter {
       } else {
         copy = this.#rewriter.withSignature(batch, scan.signature, signature)
       }
+
       if (copy !== undefined) {
         batchCount++
         await output.write(copy)

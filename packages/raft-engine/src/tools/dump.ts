@@ -107,6 +107,7 @@ async function* dumpFile(
     if (scan.stop === undefined) {
       yield { type: 'file', path, offset: 0, queue, seq, version: scan.header.version, sizeBytes: scan.sizeBytes }
     }
+
     const list = new ItemList()
     for (;;) {
       const batch = await scan.next(list)
@@ -122,10 +123,12 @@ async function* dumpFile(
           detail: entryData.detail,
         }
       }
+
       for (const item of items)
         yield toDumpRecord(item, path, batch, entryData instanceof Uint8Array ? entryData : undefined)
       progress.update('read', scan.offset)
     }
+
     const stop = scan.stop!
     if (stop.kind !== 'end') {
       yield {
@@ -145,6 +148,7 @@ function toDumpRecord(item: LogItem, path: string, batch: ScannedBatch, entryDat
   const location = { path, offset: batch.offset }
   const part = decodeGroupMarkerItem(item)
   if (part !== undefined) return { ...location, type: 'atomic-group', groupId: item.regionId, part }
+
   switch (item.type) {
     case 'entries': {
       const { regionId, firstIndex, count, begin, ends } = item

@@ -225,6 +225,7 @@ class RepairPlanner {
         this.#progress.update('read', scan.offset)
         continue
       }
+
       const stop = scan.stop!
       if (stop.kind !== 'batch') return
       const detail = `${stop.error.errorKind}: ${stop.error.detail}`
@@ -234,6 +235,7 @@ class RepairPlanner {
         scan.resumeAt(tail.resumesAt)
         continue
       }
+
       const { queue, seq } = scan.file
       const mayBeUnused = isLast && !reachesBeyond(this.#logBounds, queue, { seq, endOffset: stop.offset })
       if (mayBeUnused && (tail.kind === 'zeros' || tail.kind === 'recycled')) return
@@ -248,10 +250,12 @@ class RepairPlanner {
     const { regionId } = item
     const appendPosition = item.type === 'entries' ? spans.classifyAppend(item) : undefined
     const ruleAction = findRuleAction(this.#rules, queue, item, appendPosition)
+
     if (ruleAction === 'drop-incoming') {
       actions.push({ kind: 'drop-item', offset, item: position, regionId, detail: describeItem(item, appendPosition) })
       return
     }
+
     const isHole = appendPosition === 'hole' && queue === 'append'
     if (ruleAction === 'drop-existing' && spans.getSpan(regionId) !== undefined) {
       actions.push({

@@ -58,6 +58,7 @@ export async function applyRepair(
       `${plan.unresolved.length} holes need a repair rule; first hole: ${text}`,
     )
   }
+
   const context = createToolContext(deps)
   const { fs } = context
   const affectedFiles = [...plan.files.map(({ file }) => file), ...plan.quarantined]
@@ -69,6 +70,7 @@ export async function applyRepair(
       const stat = await fs.stat(file.path)
       if (stat?.sizeBytes !== file.sizeBytes) throw raftLogChangedError(file.path)
     }
+
     try {
       await writeRepaired(context, plan, options)
       for (const directory of directories) await fs.syncDirectory(directory)
@@ -146,16 +148,19 @@ async function writeBatches(
   for (;;) {
     const batch = await scan.next(list)
     const items = list.take()
+
     const firstActionIndex = nextActionIndex
     const offset = batch === undefined ? scan.offset : batch.offset
     while (nextActionIndex < actions.length && actions[nextActionIndex]!.offset === offset) nextActionIndex++
     const currentActions = actions.slice(firstActionIndex, nextActionIndex)
+
     if (batch === undefined) {
       const [action] = currentActions
       if (action?.kind !== 'skip') break
       scan.resumeAt(action.offset + action.lengthBytes)
       continue
     }
+
     const bytes = currentActions.length === 0 ? batch.bytes : repairBatch(scan, rewriter, batch, items, currentActions)
     if (bytes !== undefined) await output.write(bytes)
     progress.update('write', scan.offset)
@@ -194,6 +199,7 @@ async function swapFiles(fs: FileSystem, { files, quarantined }: RepairPlan): Pr
       changed.push({ path, backup })
       await fs.syncDirectory(parentDirectory(path))
     }
+
     for (const { path } of quarantined) {
       const backup = await unusedBackupPath(fs, path)
       await fs.rename(path, backup)
