@@ -69,16 +69,19 @@ export function handleVoteRequest(core: RaftCore, message: Message): void {
     // This node can vote if the request is a repeat from the candidate that it already voted for, if it has not voted
     // and knows no leader in this term, or if the request is a pre-vote for a later term.
     core.vote === from || (core.vote === 0 && core.leader === 0) || (isPreVote && term > core.term)
+
   if (isPreVote && winsPreVoteTie(core, message)) {
     core.info(() => formatVote(core, message, 'ignored'))
     return
   }
+
   const responseType = isPreVote ? 'pre-vote-response' : 'vote-response'
   if (!canVote || !core.log.isUpToDate(index, logTerm)) {
     core.info(() => formatVote(core, message, 'rejected'))
     core.send(responseType, from, { term: core.term, reject: true })
     return
   }
+
   core.info(() => formatVote(core, message, 'cast'))
   // The response carries the term of the request. A pre-candidate campaigns for the next term and would ignore a
   // response with the current one.

@@ -131,6 +131,7 @@ function restore(core: RaftCore, snapshot: Snapshot): boolean {
     })
     return false
   }
+
   const describe = (): string =>
     `${core.name} [commit: ${log.committed}, lastindex: ${log.lastIndex}, lastterm: ${log.lastTerm}]`
   if (!core.needsSnapshot && log.matches(index, term)) {
@@ -138,6 +139,7 @@ function restore(core: RaftCore, snapshot: Snapshot): boolean {
     log.commitTo(index)
     return false
   }
+
   core.needsSnapshot = false
   log.restore(snapshot)
   switchToConfig(core, core.changer.restore(confState))

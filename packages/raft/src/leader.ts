@@ -36,11 +36,13 @@ export function stepLeader(core: RaftCore, message: Message): void {
     case 'forget-leader':
       return
   }
+
   const progress = core.progress(message.from)
   if (progress === undefined) {
     core.debug(() => `${core.name} no progress available for ${formatId(message.from)}`)
     return
   }
+
   switch (message.type) {
     case 'append-response':
       progress.isRecentlyActive = true
@@ -155,6 +157,7 @@ function handleAppendAccepted(core: RaftCore, progress: Progress, { from, index 
   // `replicate` state.
   const isUpdated = progress.acknowledge(index) || (progress.match === index && progress.state === 'probe')
   if (!isUpdated) return
+
   const { log } = core
   if (progress.state === 'probe') progress.becomeReplicate()
   else if (progress.state === 'replicate') progress.inflights.freeTo(index)
@@ -166,12 +169,14 @@ function handleAppendAccepted(core: RaftCore, progress: Progress, { from, index 
     progress.becomeProbe()
     progress.becomeReplicate()
   }
+
   if (core.maybeCommit()) {
     releasePendingReads(core)
     broadcastCommit(core)
   } else if (from !== core.id && progress.canAdvanceCommit(log.committed) && !canDeferCommit(core, progress)) {
     sendAppend(core, from, true)
   }
+
   // One acknowledgement may free several slots of the in-flight window.
   if (from !== core.id) while (sendAppend(core, from, false));
   if (from === core.transferee && progress.match === log.lastIndex) {
@@ -205,6 +210,7 @@ function handleTransferLeader(core: RaftCore, progress: Progress, { from }: Mess
     core.debug(() => `${core.name} is learner. Ignored transferring leadership`)
     return
   }
+
   const lastTransferee = core.transferee
   if (lastTransferee === from) {
     core.info(() => {
@@ -222,6 +228,7 @@ function handleTransferLeader(core: RaftCore, progress: Progress, { from }: Mess
     core.debug(() => `${core.name} is already leader. Ignored transferring leadership to self`)
     return
   }
+
   core.info(() => `${core.name} [term ${core.term}] starts to transfer leadership to ${formatId(from)}`)
   // The transfer is aborted after one election timeout.
   core.electionElapsed = 0

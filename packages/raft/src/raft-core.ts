@@ -214,6 +214,7 @@ export class RaftCore {
     this.electionTimeout = this.options.electionTicks + randomBelow(this.#random, this.options.electionTicks)
     this.transferee = 0
     this.votes.clear()
+
     const { maxInflightCount, maxInflightBytes } = this.options
     const { lastIndex } = this.log
     const progress = new Map<NodeId, Progress>()
@@ -223,6 +224,7 @@ export class RaftCore {
       progress.set(id, new Progress({ match, next: lastIndex + 1, isLearner, isRecentlyActive: false, inflights }))
     }
     this.members = { membership: this.members.membership, progress }
+
     this.pendingConfIndex = 0
     this.uncommittedBytes = 0
     this.reads = new ReadIndexQueue()

@@ -57,6 +57,7 @@ export class Raft {
       this.step(newLocalMessage('hup', core.id))
       return
     }
+
     core.heartbeatElapsed++
     if (core.electionElapsed >= core.options.electionTicks) {
       core.electionElapsed = 0
@@ -66,6 +67,7 @@ export class Raft {
       core.transferee = 0
       if (!this.#isLeader) return
     }
+
     if (core.heartbeatElapsed < core.options.heartbeatTicks) return
     core.heartbeatElapsed = 0
     this.step(newLocalMessage('beat', core.id))
@@ -83,6 +85,7 @@ export class Raft {
       this.#handleLowerTerm(message)
       return
     }
+
     switch (message.type) {
       case 'hup':
         startElection(core, core.options.preVote ? 'pre-election' : 'election')
@@ -100,6 +103,7 @@ export class Raft {
         handleVoteRequest(core, message)
         return
     }
+
     if (core.role === 'leader') stepLeader(core, message)
     else if (core.role === 'follower') stepFollower(core, message)
     else stepCandidate(core, message)

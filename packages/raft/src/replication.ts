@@ -87,6 +87,7 @@ export function sendSnapshot(core: RaftCore, to: NodeId, progress: Progress): bo
     core.debug(() => `ignore sending snapshot to ${formatId(to)} since it is not recently active`)
     return false
   }
+
   const { log } = core
   let snapshot: Snapshot
   try {
@@ -98,6 +99,7 @@ export function sendSnapshot(core: RaftCore, to: NodeId, progress: Progress): bo
     })
     return false
   }
+
   const { index, term } = snapshot
   core.debug(() => {
     return `${core.name} [firstindex: ${log.firstIndex}, commit: ${log.committed}] sent snapshot[index: ${index}, term: ${term}] to ${formatId(to)} [${formatProgress(progress)}]`

@@ -87,6 +87,7 @@ export class AsyncReadyNode extends RawNode {
     const { core } = this.raft
     const { softState, hardState, readStates, entries, snapshot, committedEntries, mustSync } = this.#tracker.take()
     const number = ++this.#number
+
     const messages: Message[] = []
     const persistedMessages: Message[] = []
     const selfMessages: Message[] = []
@@ -96,6 +97,7 @@ export class AsyncReadyNode extends RawNode {
     // advertised. The node could then campaign again in the same term with a shorter log, and count votes that were
     // granted for the longer log.
     for (const message of takeMessages(core)) (message.type === 'vote' ? persistedMessages : messages).push(message)
+
     const { hasEntries } = core.log.unstable
     // After a term change the unstable entries need a new `storage-append-response`, because the node ignores those
     // from older terms.
@@ -108,6 +110,7 @@ export class AsyncReadyNode extends RawNode {
       )
     }
     if (selfMessages.length > 0) this.#unpersisted.push({ number, messages: selfMessages })
+
     let bytes = 0
     const last = committedEntries.at(-1)
     if (last !== undefined) {
@@ -115,6 +118,7 @@ export class AsyncReadyNode extends RawNode {
       this.#applying.push({ lastIndex: last.index, bytes, payloadBytes: payloadBytes(committedEntries) })
     }
     this.#tracker.accept({ committedEntries }, bytes)
+
     // List the fields explicitly: copying them with spread syntax took longer than the rest of this method.
     return {
       softState,
