@@ -56,6 +56,7 @@ export async function replayLogs(store: OfflineStore): Promise<LogReplay> {
   const replicas = new Map<RegionId, Replaying>()
   const incompleteRegions: RegionId[] = []
   let highestId = logEngine.regions().at(-1) ?? 0
+
   const load = async (record: RegionRecord) => {
     try {
       const { region, progress, merging, hardState, entries } = await loadReplica(engine, logEngine, record)
@@ -70,6 +71,7 @@ export async function replayLogs(store: OfflineStore): Promise<LogReplay> {
     highestId = Math.max(highestId, highestIdOf(record.region), record.merge ? highestIdOf(record.merge.target) : 0)
     if (record.state === 'normal' || record.state === 'merging') await load(record)
   }
+
   const context: ApplyContext = {
     confChangeCodec: eraftConfChangeCodec,
     reserveSplit: ({ id }) => !knownIds.has(id),
@@ -80,6 +82,7 @@ export async function replayLogs(store: OfflineStore): Promise<LogReplay> {
       return { state, entries: (from, to) => entries.slice(from - firstIndex, to - firstIndex) }
     },
   }
+
   const counts = { committedCount: 0, undecidedCount: 0 }
   /** Returns false if the entry has to wait for another region. */
   const apply = async (replica: Replaying, entry: Entry): Promise<boolean> => {
@@ -92,9 +95,11 @@ export async function replayLogs(store: OfflineStore): Promise<LogReplay> {
       if (error instanceof RaftstoreError && error.code === 'RAFTSTORE_MERGE_SOURCE_LOST') return false
       throw error
     }
+
     await writeMutations(engine, applied)
     replica.state = applied.stateAfter
     if (!applied.isEmpty) counts[entry.index <= replica.commit ? 'committedCount' : 'undecidedCount']++
+
     const { effect } = applied
     if (effect?.type === 'commit-merge') replicas.delete(effect.source.id)
     for (const region of effect?.type === 'split' ? effect.created.filter(context.reserveSplit) : []) {
@@ -103,6 +108,7 @@ export async function replayLogs(store: OfflineStore): Promise<LogReplay> {
     }
     return true
   }
+
   // Committed entries go first, because a committed merge overrides the undecided entries of its source.
   for (const isCommittedOnly of [true, false]) {
     for (let hasProgress = true; hasProgress; ) {
@@ -115,6 +121,7 @@ export async function replayLogs(store: OfflineStore): Promise<LogReplay> {
       }
     }
   }
+
   for (const [id, replica] of replicas) if (nextEntry(replica) !== undefined) incompleteRegions.push(id)
   return { ...counts, incompleteRegions, highestId }
 }

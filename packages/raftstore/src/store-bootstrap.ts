@@ -78,11 +78,13 @@ async function loadOrCreateIdent(
         `cluster ID mismatch, local ${identity.clusterId} != remote ${clusterId}, you are trying to connect to another cluster, please reconnect to the correct PD. If PD has lost its data, see "PD is lost" in docs/guides/recovery.md`,
       )
     await checkMayRejoin(engine, placementDriver, identity.storeId)
+
     const storedApiVersion = decodeStoreApiVersion(storeIdentKey, record)
     await checkApiVersionSwitch(engine, storedApiVersion, apiVersion, logEngine)
     if (storedApiVersion !== apiVersion) await writeIdent(engine, identity, apiVersion)
     return identity
   }
+
   if (await hasData(engine))
     throw new RaftstoreError(
       'RAFTSTORE_STORE_NOT_EMPTY',

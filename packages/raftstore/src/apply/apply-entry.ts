@@ -130,10 +130,12 @@ export function applyEntry(
   const applied = { index: entry.index, term: entry.term }
   // Avoid spread syntax: it is slow, and makes V8 give objects of the same shape different hidden classes.
   const stateAfter: RegionState = { region, progress: { applied, truncated: progress.truncated }, merging }
+
   const command = decodedCommand ?? commandOf(entry, confChangeCodec)
   if (command === undefined) return { ...noopResult(stateAfter, undefined), isEmpty: true }
   const rejection = checkCommandEpoch(state.region, command)
   if (rejection !== undefined) return noopResult(stateAfter, rejection)
+
   const { body } = command
   switch (body.type) {
     case 'write':
@@ -314,6 +316,7 @@ function applyWrite(stateAfter: RegionState, changes: readonly Modify[]): Applie
   let bytesWritten = 0
   let bytesAdded = 0
   let keysAdded = 0
+
   for (const change of changes) {
     if (change.type === 'delete-range') {
       if (!containsRange(region, change.start, change.end)) {
@@ -324,6 +327,7 @@ function applyWrite(stateAfter: RegionState, changes: readonly Modify[]): Applie
       mutations.push({ type, cf, start: dataKey(start), end: dataEndKey(end) })
       continue
     }
+
     if (!keyInRange(change.key, region.startKey, region.endKey)) {
       return noopResult(stateAfter, new KeyNotInRegionError(change.key, region))
     }
@@ -339,6 +343,7 @@ function applyWrite(stateAfter: RegionState, changes: readonly Modify[]): Applie
       keysAdded++
     }
   }
+
   return {
     stateAfter,
     mutations,

@@ -51,11 +51,13 @@ export function changePeers(region: Region, changes: readonly PeerConfChange[]):
   if (isJointRegion(region)) throw peerChangeError(region, 'a joint configuration is in effect and must be left first')
   const stores = new Set(changes.map(({ peer }) => peer.storeId))
   if (stores.size < changes.length) throw peerChangeError(region, 'two changes target the same store')
+
   const entersJoint = changes.length > 1
   const peers = changes.reduce<readonly Peer[]>(
     (before, change) => applyPeerChange(region, before, change, entersJoint),
     region.peers,
   )
+
   if (!peers.some(({ role }) => role === 'voter' || role === 'incoming-voter')) {
     throw peerChangeError(region, 'the conf change would leave the region without a voter')
   }
@@ -72,6 +74,7 @@ export function changePeers(region: Region, changes: readonly PeerConfChange[]):
   if (entersJoint && !peers.some(({ role }) => isJointRole(role))) {
     throw peerChangeError(region, 'a joint change must change a voter; change learners one at a time')
   }
+
   return withPeers(region, peers, changes.length)
 }
 
@@ -102,11 +105,13 @@ function applyPeerChange(
     }
     return peers.filter((candidate) => candidate !== existing)
   }
+
   const targetRole = type === 'add-node' ? 'voter' : 'learner'
   if (existing === undefined) {
     const role = targetRole === 'voter' && entersJoint ? 'incoming-voter' : targetRole
     return [...peers, { ...peer, role }]
   }
+
   if (existing.id !== peer.id) throw peerChangeError(region, `store ${peer.storeId} already has peer ${existing.id}`)
   if (existing.role === targetRole) throw peerChangeError(region, `peer ${peer.id} is already a ${targetRole}`)
   const role = !entersJoint ? targetRole : targetRole === 'voter' ? 'incoming-voter' : 'demoting-voter'

@@ -40,6 +40,7 @@ export function splitRegion(region: Region, requests: readonly SplitRequest[], r
   if (!areDistinctIds([region.id, ...regionIds])) {
     throw splitError(region, `new regions need distinct positive ids: ${regionIds.join(', ')}`)
   }
+
   const keys = requests.map(({ splitKey }) => splitKey)
   for (const [at, key] of keys.entries()) {
     const previousKey = at === 0 ? region.startKey : keys[at - 1]!
@@ -51,6 +52,7 @@ export function splitRegion(region: Region, requests: readonly SplitRequest[], r
       )
     }
   }
+
   const epoch = { ...region.epoch, version: region.epoch.version + requests.length }
   const bounds = [region.startKey, ...keys, region.endKey]
   const rangeAt = (at: number) => ({ startKey: bounds[at] ?? emptyBytes, endKey: bounds[at + 1] ?? emptyBytes })

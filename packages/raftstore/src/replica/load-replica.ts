@@ -58,6 +58,7 @@ export async function loadReplica(
   const initialState = { applied: initialPosition, truncated: initialPosition, commit: initialPosition }
   const { applied, truncated, commit } =
     record === undefined ? initialState : decodeApplyState(applyStateKey(region.id), record)
+
   const raftRecord = await logEngine.get(region.id, raftStateKey)
   const stored = raftRecord && decodeRaftState(raftRecord)
   // A region created by bootstrap or by a split has no last index in the log engine until its first entry is written.
@@ -67,12 +68,14 @@ export async function loadReplica(
     stored !== undefined && stored.lastIndex > 0
       ? stored
       : { hardState: hardStateAt(truncated, stored?.hardState), lastIndex: truncated.index }
+
   const entries = await readLog(logEngine, region.id, truncated, lastIndex)
   const termOf = (index: LogIndex) =>
     index === truncated.index ? truncated.term : (entries[index - truncated.index - 1]?.term ?? noTerm)
   if (lastIndex < commit.index || termOf(commit.index) !== commit.term || hardState.term < commit.term) {
     throw raftLogLostError(region.id, commit.index, lastIndex)
   }
+
   return {
     region,
     merging,

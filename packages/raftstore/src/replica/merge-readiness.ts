@@ -44,9 +44,11 @@ function computeMergeMinIndex(context: MergeContext, limits: MergeLimits): LogIn
   const reject = (detail: string): never => {
     throw mergeError(region, `cannot merge now: ${detail}`)
   }
+
   if (isJointRegion(region) || isJointRegion(target)) reject('the source or the target is in a joint configuration')
   if (!areAdjacent(region, target)) reject(`target region ${target.id} is not adjacent`)
   if (!haveSameStores(region, target)) reject(`target region ${target.id} has its peers on different stores`)
+
   const minMatched = Math.min(persisted, ...otherPeersProgress.map(({ match }) => match))
   const minCommitted = Math.min(committed, ...otherPeersProgress.map((peer) => peer.committed))
   if (minMatched === 0 || otherPeersProgress.some(({ state }) => state === 'snapshot'))
@@ -57,6 +59,7 @@ function computeMergeMinIndex(context: MergeContext, limits: MergeLimits): LogIn
     reject('a replica needs entries that have been compacted')
   if (lastIndex - minMatched > limits.maxLogGap) reject('the log gap of a replica is too large')
   if (lastIndex - minCommitted > 2 * limits.maxLogGap) reject('the commit index of a replica is too far behind')
+
   const entries =
     entriesAfter(log, Math.min(minCommitted, minMatched), lastIndex) ?? reject('log entries are still being fetched')
   if (entries.some(changesRegion)) reject('an admin command is in flight')

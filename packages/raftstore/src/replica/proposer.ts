@@ -45,17 +45,20 @@ function* batchCommands(queued: readonly QueuedCommand[], maxBytes: number): Ite
   let batch = newBatch()
   let bytes = 0
   let isWriteBatch = true
+
   for (const item of queued) {
     const { epoch, body } = item.command
     const isWrite = body.type === 'write'
     const encoded = isWrite ? encodeWrite(epoch, body.changes) : undefined
     const data = encoded?.data ?? encodeCommand(item.command)
+
     const fits = isWrite && isWriteBatch && bytes + data.length <= maxBytes
     if (batch.data.length > 0 && !fits) {
       yield batch
       batch = newBatch()
       bytes = 0
     }
+
     batch.queued.push(item)
     batch.data.push(data)
     batch.decoded.push(encoded?.command)

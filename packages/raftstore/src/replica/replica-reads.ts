@@ -207,6 +207,7 @@ export class ReplicaReads {
     // Drop the request if it cannot be decoded, or if it needs the read guard, which is not yet installed while the
     // store is starting. The follower will retry.
     if (request === undefined || (request.reads.length > 0 && guard === undefined)) return undefined
+
     // The read index is taken after the guard has checked for memory locks, so it covers every write whose lock was
     // released before the check.
     const rejected = request.reads.flatMap((read, position): RejectedRead[] => {
@@ -214,6 +215,7 @@ export class ReplicaReads {
       return rejection === undefined ? [] : [{ position, rejection }]
     })
     const entries = [{ ...entry!, data: encodeReadIndexResult({ id: request.id, rejected }) }]
+
     const now = this.#deps.clock.now()
     // Allow twice the follower's read timeout, because a follower checks for timeouts only on a tick and so may keep a
     // read pending for longer.
@@ -221,6 +223,7 @@ export class ReplicaReads {
     const canReadLocally = this.canReadLocally(now)
     if (!canReadLocally || this.#lease.needsRenewal(now)) this.#requestLeaseRenewal()
     if (!canReadLocally) return { ...message, entries }
+
     const { node, meta, term, peerTracker } = this.#replica
     const to = peerTracker.byId(message.from)
     const index = node.status.committed

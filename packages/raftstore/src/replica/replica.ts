@@ -135,12 +135,14 @@ export class Replica {
       onApplied: deps.onApplied,
     }
     this.#deps = deps
+
     this.peerTracker = new PeerTracker(this, deps)
     const electionTimeoutMs = options.electionTicks * options.baseTickMs
     this.followers = new Followers(this, () => deps.diskSpace.usage, options)
     this.status = new StatusReporter(this, deps)
     this.#logGc = new RaftLogGc(this, electionTimeoutMs)
     this.hibernation = new ReplicaHibernation(this, deps, options)
+
     const confState = confStateOfRegion(region)
     this.#voteGuard = new RestartVoteGuard(isRestart && !isSoleVoter(region, meta) ? options.electionTicks : 0)
     this.log = new PeerStorage(
@@ -156,6 +158,7 @@ export class Replica {
       },
     )
     this.node = createRaftNode(meta.id, { applied: progress.applied.index, needsSnapshot }, this.log, deps, options)
+
     const { clock, confChangeCodec, commitLatencyHistogram: commitLatencies } = deps
     const checkProposal = (command: RegionCommand) => this.#checkProposal(command)
     this.#proposer = new Proposer(
@@ -313,9 +316,11 @@ export class Replica {
     // It would bypass the check that the target can take over.
     if (message.type === 'transfer-leader') return
     if (message.type === 'propose' && !isForwardable(message.entries)) return
+
     this.peerTracker.recordMessage(from)
     this.hibernation.onRaftMessage(peerMessage)
     if (!this.#readStatus(from, message, status)) return
+
     const isReadIndex = message.type === 'read-index' && this.isLeader
     const raftMessage = isReadIndex ? this.reads.onFollowerReadIndex(message) : message
     if (raftMessage === undefined) return
@@ -331,6 +336,7 @@ export class Replica {
       // Raft dropped a command that a follower forwarded. The follower's store retries.
       if (!(error instanceof RaftError && error.code === 'RAFT_PROPOSAL_DROPPED')) throw error
     }
+
     if (message.type === 'timeout-now' && this.node.role === 'follower') {
       const index = this.node.status.committed
       if (index > this.progress.applied.index) this.#deferredTransfer = { message, index }
@@ -573,18 +579,21 @@ export class Replica {
       this.keysWritten += entry.keysWritten
       this.bytesAdded += entry.bytesAdded
       this.keysAdded += entry.keysAdded
+
       const proposal = this.#proposer.takeApplied(progress.applied)
       if (proposal === undefined) continue
       const rejection = entry.rejection ?? (entry.isEmpty ? this.#confChangeDroppedError() : undefined)
       if (rejection === undefined) proposal.onStage?.('applied')
       proposal.settle(rejection)
     }
+
     const { index } = this.#state.progress.applied
     this.node.appliedTo(index)
     if (this.#deferredTransfer !== undefined && index >= this.#deferredTransfer.index) {
       this.node.step(this.#deferredTransfer.message)
       this.#deferredTransfer = undefined
     }
+
     this.reads.onApplied(index)
     this.#logGc.onApplied()
     this.status.onApplied(index)

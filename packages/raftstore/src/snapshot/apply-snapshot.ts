@@ -95,10 +95,12 @@ export async function applySnapshot(
     ],
     { sync: true },
   )
+
   if (oldRegion !== undefined && oldRegion.peers.length > 0) await deleteData(engine, oldRegion)
   for (const source of replaced) await deleteData(engine, source.region)
   const cleanChanges = replaced.map((source) => ({ type: 'clean', regionId: source.region.id }) as const)
   if (cleanChanges.length > 0) await deps.logEngine.write(cleanChanges, { sync: true })
+
   return finishSnapshot(deps, incoming)
 }
 
@@ -125,6 +127,7 @@ export async function finishSnapshot(
     ],
     { sync: true },
   )
+
   await deleteData(engine, region)
   const snapshotKey = { regionId: region.id, ...position }
   const records: KeyChange[] = [
@@ -140,6 +143,7 @@ export async function finishSnapshot(
     deps.onSnapshotCorrupted?.(region.id, error)
     await deleteData(engine, region)
   }
+
   // Syncing this write also makes all earlier ones durable.
   await engine.write(records, { sync: true })
   await snapshotFiles.remove(snapshotKey)

@@ -60,10 +60,12 @@ export class OutgoingSnapshots {
     if (current !== undefined && hasCurrentEpoch && current.snapshot.index >= minIndex) return current.snapshot
     if (current !== undefined) this.#evict(regionId, current)
     if (this.#isClosed || this.#generating.has(regionId)) return undefined
+
     const engineSnapshot = this.#deps.engine.snapshot()
     const state = engineSnapshot.get('raft', regionStateKey(regionId))
     const apply = engineSnapshot.get('raft', applyStateKey(regionId))
     if (!isPromise(state) && !isPromise(apply)) return this.#register(regionId, engineSnapshot, state, apply)
+
     this.#generating.add(regionId)
     Promise.all([state, apply])
       .then(([stateRecord, applyRecord]) => {

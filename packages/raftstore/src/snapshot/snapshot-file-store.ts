@@ -66,6 +66,7 @@ export class SnapshotFileStore {
   async receive(key: SnapshotKey, region: Region, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const temporary = `${this.#directory}/${++this.#tempFileCount}.incoming`
     const file = await this.#fileSystem.open(temporary, 'create-new')
+
     let offset = 0
     try {
       const checker = createChecker(region)
@@ -77,6 +78,7 @@ export class SnapshotFileStore {
         offset += lengthPrefixBytes + chunk.length
         this.#sizes.set(temporary, offset)
       }
+
       if (!checker.isComplete) throw snapshotCorruptionError('the stream ended before the end marker')
       await file.sync('all')
     } catch (error) {
@@ -86,6 +88,7 @@ export class SnapshotFileStore {
     } finally {
       this.#sizes.delete(temporary)
     }
+
     await file.close()
     await this.#fileSystem.rename(temporary, this.#pathOf(key))
     this.#sizes.set(this.#pathOf(key), offset)

@@ -46,11 +46,13 @@ export function encodeChunk(chunk: SnapshotChunk, checksum: Checksum): Uint8Arra
     view.setUint32(7, chunk.chunkCount, true)
     return withChecksum(bytes, view, checksum)
   }
+
   const size = chunk.pairs.reduce((sum, pair) => sum + pairBytes(pair), 2 + crcBytes)
   const bytes = new Uint8Array(size)
   const view = new DataView(bytes.buffer)
   bytes[0] = dataKind
   bytes[1] = snapshotColumnFamilies.indexOf(chunk.cf)
+
   let offset = 2
   for (const { key, value } of chunk.pairs) {
     for (const field of [key, value]) {
@@ -79,16 +81,19 @@ export function decodeChunk(bytes: Uint8Array, checksum: Checksum): SnapshotChun
   if (checksum.crc32c(bytes.subarray(0, end)) !== view.getUint32(end, true)) {
     throw snapshotCorruptionError('chunk checksum mismatch')
   }
+
   if (bytes[0] === endKind && bytes.length === endChunkBytes) {
     const pairCount = view.getUint32(1, true) + view.getUint16(5, true) * 2 ** 32
     return { type: 'end', pairCount, chunkCount: view.getUint32(7, true) }
   }
+
   const cf = snapshotColumnFamilies[bytes[1]!]
   if (bytes[0] !== dataKind || cf === undefined) {
     throw snapshotCorruptionError(
       `unknown chunk kind ${bytes[0]} or column family ${bytes[1]}, possibly from a newer version`,
     )
   }
+
   const pairs: SnapshotPair[] = []
   let offset = 2
   const readField = (): Uint8Array => {
@@ -135,11 +140,13 @@ export class SnapshotChecker {
       this.#isComplete = true
       return
     }
+
     this.#chunkCount++
     const cfIndex = snapshotColumnFamilies.indexOf(chunk.cf)
     if (cfIndex < this.#cfIndex) throw snapshotCorruptionError('column families are out of order')
     if (cfIndex > this.#cfIndex) this.#lastKey = undefined
     this.#cfIndex = cfIndex
+
     for (const { key } of chunk.pairs) {
       if (this.#lastKey !== undefined && this.#compare(this.#lastKey, key) >= 0) {
         throw snapshotCorruptionError('keys are out of order')

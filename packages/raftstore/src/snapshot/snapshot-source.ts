@@ -34,6 +34,7 @@ export async function* snapshotChunks(
         bytes += size
         pairCount++
       }
+
       if (pairs.length > 0) {
         chunkCount++
         yield encodeChunk({ type: 'data', cf, pairs }, checksum)
@@ -42,5 +43,6 @@ export async function* snapshotChunks(
       cursor.close()
     }
   }
+
   yield encodeChunk({ type: 'end', pairCount, chunkCount }, checksum)
 }

@@ -441,6 +441,7 @@ export class ApplyLoop {
     const batch = this.#takeBatch()
     this.#inFlight = batch
     this.#inFlightSince = this.#clock.now()
+
     const applied = batch.filter(({ deletion }) => deletion === undefined)
     const lastTaskByTarget = new Map(applied.map((task) => [task.target, task]))
     const mutations: (EngineMutation | BackgroundDeletion)[] = []
@@ -452,16 +453,19 @@ export class ApplyLoop {
         if (!this.#completedDeletions.has(entry)) for (const mutation of entry.mutations) mutations.push(mutation)
         mustSync ||= entry.effect !== undefined && !unsyncedEffects.has(entry.effect.type)
       }
+
       // Write the apply state right after the replica's last entry. If it were written at the end of the batch, it
       // could recreate a record that a merge in the same batch has deleted.
       if (lastTaskByTarget.get(target) !== task) continue
       const { region, progress } = staged.at(-1)!.stateAfter
       mutations.push({ type: 'put', cf: 'raft', key: applyStateKey(region.id), value: encodeApplyState(progress) })
     }
+
     const written = this.#write(mutations, mustSync)
     // Stage the next batch while this one is being written.
     this.#stage()
     await written
+
     this.#inFlight = []
     this.#appliedCount += batch.length
     for (const { target, staged, bytes } of applied) {

@@ -153,6 +153,7 @@ export class ConsistencyChecker {
     const add = (bytes: Uint8Array) => {
       crc = checksum.crc32(bytes, crc)
     }
+
     for (const cf of snapshotColumnFamilies) {
       const cursor = snapshot.iterate(cf, {
         lowerBound: dataKey(region.startKey),
@@ -170,10 +171,12 @@ export class ConsistencyChecker {
         cursor.close()
       }
     }
+
     const stateKey = regionStateKey(region.id)
     add(stateKey)
     add((await snapshot.get('raft', stateKey)) ?? new Uint8Array(0))
     if (!this.#isCurrent(region.id, state)) return
+
     const hash = new Uint8Array(4)
     new DataView(hash.buffer).setUint32(0, crc)
     state.hash = hash

@@ -124,6 +124,7 @@ export class RaftStore {
     this.failed = new Promise((resolve) => {
       this.#reportFailure = resolve
     })
+
     this.#merges = new MergeDriver({
       storeId: options.storeId,
       replicas: this.replicas,
@@ -141,6 +142,7 @@ export class RaftStore {
       { ...deps, replicas: this.replicas, onFailed },
       { intervalMs: options.consistencyCheckIntervalMs },
     )
+
     const metrics = createRaftStoreMetrics(deps.clock, deps.telemetry)
     const { clock } = deps
     const { replicas } = this
@@ -148,6 +150,7 @@ export class RaftStore {
     this.#diskSpace = diskSpace
     const logGc = new LogGcDriver({ replicas, diskSpace, metrics }, options.logGc)
     this.#logGc = logGc
+
     const writer = new LogWriter(
       deps.logEngine,
       { poolSize: options.storeIoPoolSize, clock, metrics },
@@ -167,6 +170,7 @@ export class RaftStore {
       },
       { electionTimeoutMs, maxLogBytes: Math.min(options.logGc.maxBytes, options.logGc.maxStoreBytes) },
     )
+
     this.#applyLoop = new ApplyLoop(
       {
         clock,
@@ -188,9 +192,11 @@ export class RaftStore {
       { clock: deps.clock, applyLoop: this.#applyLoop, schedule, isPollScheduled: () => this.#poller.isScheduled },
       options,
     )
+
     this.#compactor = new LogCompactor({ ...deps, onFailed }, { intervalMs: options.logCompactSyncIntervalMs })
     const onCompactionNeeded = (regions: readonly RegionId[]) => logGc.compact(regions)
     this.#purger = new LogPurger({ ...deps, onCompactionNeeded, onFailed }, { intervalMs: options.logPurgeIntervalMs })
+
     const logBytes = (id: RegionId) => replicas.get(id)?.log.sizeBytes ?? 0
     this.#snapshotAdmission = new SnapshotAdmission({ ...deps, diskSpace, snapshotFiles, logBytes })
     this.#snapshots = new SnapshotManager(
@@ -206,6 +212,7 @@ export class RaftStore {
       },
       { chunkBytes: options.snapshotChunkBytes },
     )
+
     this.#lifecycle = new ReplicaLifecycle(
       {
         ...deps,
@@ -227,6 +234,7 @@ export class RaftStore {
         onFailed,
       },
     )
+
     const commonDeps = {
       storeId: options.storeId,
       transport: deps.transport,
@@ -248,6 +256,7 @@ export class RaftStore {
       takeTicks: () => this.#ticker.take(),
       onRoundEnd: () => this.#applyScheduler.onRoundEnd(),
     })
+
     const resultHandler = new ApplyResultHandler({
       ...commonDeps,
       merges: this.#merges,
@@ -278,6 +287,7 @@ export class RaftStore {
       },
       onFailed,
     }
+
     this.#ticker = new Ticker(
       {
         ...commonDeps,

@@ -97,6 +97,7 @@ export class ReplicaLifecycle {
       const replica = this.#host.addReplica(loaded, meta ?? findRemovedPeer(loaded, storeId), true)
       if (meta === undefined) removed.push(replica)
     }
+
     for (const id of logEngine.regions()) {
       // Region 0 holds the identity of the store.
       if (id === 0 || replicas.getIncludingInactive(id) !== undefined) continue
@@ -106,6 +107,7 @@ export class ReplicaLifecycle {
       const peerId = await logEngine.get(id, peerIdKey)
       if (peerId !== undefined) replicas.markRemovedUpTo(id, decodePeerId(peerId) - 1)
     }
+
     // No replica may run before all are loaded, because applying a merge or a split reads other replicas.
     for (const replica of removed) this.destroy(replica)
     for (const replica of replicas.values()) this.#campaignIfSoleVoter(replica)
@@ -205,11 +207,13 @@ export class ReplicaLifecycle {
     }
     // The merge target already owns the data, and `finishMerge` is about to remove this replica.
     if (replica.applyTarget.isMerged) return
+
     this.#stop(replica)
     const remove = async () => {
       // Writes in flight must not reach the engines after the tombstone.
       if (replica.isApplyingSnapshot) await this.#deps.snapshots.drained()
       await this.#waitForWrites(replica)
+
       const { region } = replica.applyTarget.state
       const isMember = region.peers.some(({ id }) => id === meta.id)
       const tombstoneRegion = isMember ? region : { ...region, peers: [...region.peers, meta] }
@@ -275,6 +279,7 @@ export class ReplicaLifecycle {
       this.#removeMerged(source, region, mergedInto)
       return { region, mergedInto }
     })
+
     const done = snapshots.apply(replica, ready, {
       replaced,
       waitForWrites: async () => {

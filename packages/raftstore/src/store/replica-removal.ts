@@ -57,6 +57,7 @@ export async function recoverInterruptedOperations(
       }
       continue
     }
+
     if (state !== 'applying') continue
     const record = await engine.get('raft', applyStateKey(id))
     if (record === undefined)
@@ -70,6 +71,7 @@ export async function recoverInterruptedOperations(
         : { term: applied.term, vote: 0, commit: applied.index }
     await finishSnapshot(deps, { region, position: applied, hardState })
   }
+
   await deleteStaleData(
     engine,
     records.filter(({ state }) => state !== 'tombstone').map(({ region }) => region),

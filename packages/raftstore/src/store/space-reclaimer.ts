@@ -180,9 +180,11 @@ export class SpaceReclaimer {
       const fileBytes = await engine.approximateSizeBytes(cf, emptyBytes, emptyBytes)
       meanBytes.set(cf, (fileBytes + memtableBytes) / Math.max(1000, entryCount - tombstoneCount))
     }
+
     const isWorthwhile = (cf: ColumnFamily, tombstoneCount: number, countKeys: () => number) =>
       (tombstoneCount >= minTombstones || tombstoneCount * meanBytes.get(cf)! >= minReclaimableBytes) &&
       100 * tombstoneCount >= tombstonesPercent * countKeys()
+
     const busy = new Set<ColumnFamily>()
     for (const id of [...this.#candidates.keys()]) {
       const candidate = this.#candidates.get(id)
@@ -195,6 +197,7 @@ export class SpaceReclaimer {
       if (now - lastDeletedAt >= checkIntervalMs / 2 || now - firstDeletedAt >= maxPostponedChecks * checkIntervalMs)
         await this.#compact(id, candidate)
     }
+
     for (const cf of columnFamilies) {
       const { tombstoneCount, entryCount } = stats[cf]
       if (this.#isClosed || busy.has(cf) || this.#isCoolingDown(cf)) continue

@@ -42,6 +42,7 @@ export class StoreTransport implements PeerTransport {
       }
       return message
     }
+
     const receiver: TransportReceiver = {
       onMessage: (from, bytes) => {
         try {

@@ -92,9 +92,11 @@ function fromRaftMessage(record: RaftMessage): PeerMessage {
     mergeTarget,
     extraMsg,
   } = record
+
   if (regionId === 0) throw peerMessageError('the region id is missing')
   if (fromPeer === undefined || toPeer === undefined) throw peerMessageError('the sender or the receiver is missing')
   if (message === undefined) throw peerMessageError('the message body is missing')
+
   const checkPeers = extraMsg?.checkPeers.map((peer) => validatePeer(peerFromMessage(peer))) ?? []
   return {
     regionId,

@@ -34,6 +34,7 @@ export interface EncodedCommand {
  */
 export function encodeWrite(epoch: RegionEpoch, changes: readonly Modify[]): EncodedCommand | undefined {
   if (!changes.every(isKeyChange)) return undefined
+
   // For each key and value, the number of encoded bytes that follow it. The writer fills its buffer back to front, so
   // offsets from the start are known only when encoding has finished.
   const keyOffsetsFromEnd: number[] = []
@@ -60,6 +61,7 @@ export function encodeWrite(epoch: RegionEpoch, changes: readonly Modify[]): Enc
       writer.length(end)
       writer.tag1(tags.request.requests)
     }
+
     const end = writer.size
     if (epoch.version !== 0) {
       writer.uint64Number(epoch.version)
@@ -76,6 +78,7 @@ export function encodeWrite(epoch: RegionEpoch, changes: readonly Modify[]): Enc
     dataBytes = writer.size
     writer.bytes(entryHeaderPadding)
   }, undefined)
+
   const data = encoded.subarray(encoded.length - dataBytes)
   const view = ({ length }: Uint8Array, offsetFromEnd: number) =>
     new Uint8Array(data.buffer, data.byteOffset + data.length - offsetFromEnd - length, length)

@@ -75,6 +75,7 @@ export class LoadSplitter<Source extends LoadSource> {
     const isHeartbeatDue = ++this.#checkCount % checksPerBusyHeartbeat === 0
     const options = this.#deps.options()
     const exceeds = (count: number, rate: number) => rate > 0 && count > rate * seconds
+
     const splits: LoadSplit<Source>[] = []
     const busy: Source[] = []
     for (const replica of replicas) {
@@ -85,16 +86,19 @@ export class LoadSplitter<Source extends LoadSource> {
       const queryCount = queries - last.queries
       if (queryCount === 0 && replica.keySampler === undefined) continue
       if (isHeartbeatDue && exceeds(queryCount, busyQueryRate)) busy.push(replica)
+
       const countsWrites = options.sharesMachine || replica.region.peers.length > 1
       const isOverThreshold =
         exceeds(countsWrites ? queryCount : reads - last.reads, options.qpsThreshold) ||
         exceeds(bytesRead - last.bytesRead, options.byteThreshold)
       const isHot = isOverThreshold && queryCount > 0 && replica.isLeader && version === last.version
+
       const samples = replica.keySampler?.samples
       const isDone = last.hotCount >= options.detectCount && samples!.length >= options.minSampleCount
       const position = isHot && isDone ? chooseSplitPosition(samples!, options) : undefined
       if (position !== undefined)
         splits.push({ replica, position, accepts: (key) => scoreOf(key, samples!, options) !== undefined })
+
       const hotCount = isHot && !isDone ? last.hotCount + 1 : 0
       this.#loads.set(replica, { queries, reads, bytesRead, version, hotCount })
       replica.keySampler = hotCount === 0 ? undefined : (replica.keySampler ?? new KeySampler(this.#deps.random))

@@ -127,6 +127,7 @@ export class PdWorker {
     this.#deps = deps
     this.#options = options
     this.#regionSizes = createRegionSizeHistogram(deps.telemetry)
+
     const { store, placementDriver } = deps
     this.#heartbeats = placementDriver.openRegionHeartbeats(
       store.storeId,
@@ -144,6 +145,7 @@ export class PdWorker {
       { ...deps, onError: (error, regionId) => this.#reportError(error, regionId) },
       options.stalePeers,
     )
+
     this.#scheduleHeartbeats()
     this.#scheduleSplitCheck()
     if (deps.loadSplit) this.#scheduleLoadCheck(new LoadSplitter({ clock: deps.clock, ...deps.loadSplit }))

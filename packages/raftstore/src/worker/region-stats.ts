@@ -124,6 +124,7 @@ export class RegionStats {
     const current = { startUnixSeconds: nowUnixSeconds, bytesWritten, keysWritten, bytesRead, keysRead, queries }
     const last = this.#intervals.get(replica) ?? current
     this.#intervals.set(replica, current)
+
     const measurement = this.#validMeasurement(replica)
     return {
       bytesWritten: bytesWritten - last.bytesWritten,

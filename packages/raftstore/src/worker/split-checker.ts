@@ -53,6 +53,7 @@ export async function scanForSplit(
   let largestCf:
     | { readonly points: readonly SplitPoint[]; readonly sizeBytes: number; readonly keyCount: number }
     | undefined
+
   for (const cf of snapshotColumnFamilies) {
     const cursor = engine.iterate(cf, { lowerBound: dataKey(startKey), upperBound: dataEndKey(endKey) })
     const points: SplitPoint[] = []
@@ -72,13 +73,16 @@ export async function scanForSplit(
     } finally {
       cursor.close()
     }
+
     sizeBytes += cfBytes
     keyCount += cfKeys
     if (cfBytes > (largestCf?.sizeBytes ?? -1)) largestCf = { points, sizeBytes: cfBytes, keyCount: cfKeys }
   }
+
   if (largestCf === undefined || (sizeBytes < options.maxBytes && keyCount < options.maxKeys)) {
     return { sizeBytes, keyCount, splitKeys: [], parts: [{ sizeBytes, keyCount }] }
   }
+
   const points = chooseSplitPoints(largestCf, startKey, options)
   const parts = [...points, largestCf].map((end, index) => ({
     sizeBytes: Math.round(
@@ -110,6 +114,7 @@ function chooseSplitPoints(
   ) {
     candidates.pop()
   }
+
   const chosen: SplitPoint[] = []
   // Skip split keys that are not greater than the previous boundary. This can happen because a region boundary can be
   // any byte string, so a region may start between two MVCC versions of a key. With its timestamp stripped, that key

@@ -191,12 +191,14 @@ export class StoreHeartbeater {
   async #sendHeartbeat(): Promise<void> {
     const { kv, store, placementDriver, pdLog } = this.#deps
     if (store.failure !== undefined) return
+
     const { flow } = kv
     const reported = this.#reportedFlow
     const { sending, receiving, applying } = store.snapshotCounts
     const intervalEnd = this.#unixSeconds()
     const usedBytes = await this.#track(this.#usedBytes())
     if (this.#isClosed || store.failure !== undefined) return
+
     const health = this.#health?.takeStats()
     const views = store.views()
     const { space, isLow: isDiskLow } = this.#disk
@@ -228,15 +230,18 @@ export class StoreHeartbeater {
       ...health,
       isBusy: this.#isShuttingDown || hasBacklog || (health?.isBusy ?? false),
     }
+
     this.#lastStats = stats
     this.#metrics.recordStats(stats, views.filter(({ isLeader }) => isLeader).length)
     this.#metrics.recordFlow(flow)
     this.#metrics.recordEngine(this.#deps.engine)
+
     const report = this.#recovery?.report
     const plan = await placementDriver.storeHeartbeat(stats, report).catch((error: unknown) => {
       void this.#stopIfRemoved()
       throw error
     })
+
     pdLog.recordSuccess()
     this.#reportedFlow = flow
     this.#intervalStart = intervalEnd
@@ -251,6 +256,7 @@ export class StoreHeartbeater {
     if (this.#recovery !== undefined || this.#isClosed) return
     const recovery: { report?: StoreReport } = {}
     this.#recovery = recovery
+
     const { forceLeader, demotes, tombstones, creates } = plan
     const counts = {
       forceLeaders: forceLeader?.regionIds.length ?? 0,
@@ -260,6 +266,7 @@ export class StoreHeartbeater {
     }
     const mayLoseData = Object.values(counts).some((count) => count > 0)
     if (mayLoseData) logger.warn('executing an unsafe recovery plan', counts)
+
     const execute = async () => {
       if (mayLoseData) await beforeDataLoss?.()
       const report = await store.recover(plan)

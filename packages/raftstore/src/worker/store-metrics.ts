@@ -33,6 +33,7 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
     'type',
   )
   const loopDelay = gauge('stratakv_event_loop_delay_seconds', 'p99 event loop delay since the last heartbeat')
+
   const pendingBytes = gauge('tikv_engine_pending_compaction_bytes', 'Pending compaction bytes', 'db', 'cf')
   const files = gauge('tikv_engine_num_files_at_level', 'Number of files at a level', 'db', 'cf', 'level')
   const immutables = gauge('tikv_engine_num_immutable_mem_table', 'Memtables that wait for a flush', 'db', 'cf')
@@ -50,6 +51,7 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
   // TiKV has quantiles of the stall duration under this name. RocksDB's binding reports only the number of stalls,
   // which serves TiKV's alert as well, because it fires on any increase.
   const allStalls = gauge('tikv_engine_write_stall', 'Write stalls since the engine was opened', 'db', 'type')
+
   const tasks = gauge('tikv_worker_pending_task_total', 'Raft snapshots being transferred and being applied', 'name')
   // TiKV's dashboards read write throughput from RocksDB's WAL byte count, so writes are labeled `wal_file_bytes`.
   const flow = telemetry.counter({
@@ -57,6 +59,7 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
     help: 'Bytes written to regions and read from them',
     labels: ['db', 'type'],
   })
+
   let lastTotals = { bytesWritten: 0, bytesRead: 0 }
   return {
     recordFlow({ bytesWritten, bytesRead }) {
@@ -64,9 +67,11 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
       flow.add(bytesRead - lastTotals.bytesRead, database, 'bytes_read')
       lastTotals = { bytesWritten, bytesRead }
     },
+
     recordSizes(cfSizes) {
       for (const [cf, bytes] of cfSizes) engineSize.set(bytes, database, cf)
     },
+
     recordStats(stats, leaderCount) {
       space.set(stats.capacityBytes, 'capacity')
       space.set(stats.availableBytes, 'available')
@@ -83,6 +88,7 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
       diskDelay.set((stats.applyDelayMs ?? 0) / 1000, 'apply')
       if (stats.loopDelayMs !== undefined) loopDelay.set(stats.loopDelayMs / 1000)
     },
+
     recordEngine(engine) {
       for (const backlog of engine.flowControlFactors?.backlogs() ?? []) {
         const cf = backlog.columnFamilies[0]!
@@ -90,6 +96,7 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
         immutables.set(backlog.immutableMemtables, database, cf)
         files.set(backlog.level0Files, database, cf, '0')
       }
+
       const stats = engine.stats?.()
       if (stats === undefined) return
       blockCache.set(stats.blockCacheBytes, database, 'all')
