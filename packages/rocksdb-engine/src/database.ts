@@ -95,6 +95,7 @@ export class Database {
     this.path = realpathSync(settings.path)
     // The binding would let two engines in one process share a database.
     if (this.isOpen) throw new FileLockedError(this.path, 'this process')
+
     blockCacheRequests.set(this, settings.blockCacheBytes)
     // Only one commit is in flight at a time, so it needs neither more threads nor a lock table.
     native.config({
@@ -102,6 +103,7 @@ export class Database {
       commitThreads: 1,
       occValidation: 'serial',
     })
+
     const handles: Record<string, NativeColumnFamily> = {}
     this.handles = handles as Database['handles']
     try {
@@ -172,6 +174,7 @@ export class Database {
     const slab = state?.slab ?? this.#slab
     const batch = new EntryBatch()
     batch.offsets.push(slab.usedBytes)
+
     try {
       let checkedBytes = Number.NEGATIVE_INFINITY
       for (; batch.count < maxCount && batch.bytes < maxBytes; batch.count++) {
@@ -191,11 +194,13 @@ export class Database {
           batch.appendSeparate(keysOnly ? emptyBytes : plainView(result.value!))
         }
       }
+
       batch.buffer = slab.buffer
       if (state !== undefined && !batch.isComplete) state.iterator = iterator
     } finally {
       if (state?.iterator === undefined) iterator.return()
     }
+
     const isCacheable = request.fillCache && !needsFillingIterator(request) && batch.separate === undefined
     if (isCacheable && batch.count > 0 && ++this.#smallBatchCount % smallBatchesPerFill === 0)
       this.get(request.cf, batch.keyAt(batch.count >> 1), snapshotId, 0)

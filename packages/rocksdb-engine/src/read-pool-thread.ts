@@ -37,12 +37,14 @@ export function openBlockedTimer(
 ): BlockedTimer {
   // The run time is updated only at scheduler ticks, so up to one tick of its increase may precede `start`.
   const tickMs = 4
+
   let file: number
   try {
     file = fs.openSync('/proc/thread-self/schedstat', 'r')
   } catch {
     return { start() {}, blockedMs: (elapsedMs) => elapsedMs, close() {} }
   }
+
   const line = Buffer.alloc(64)
   const read = () => line.toString('latin1', 0, fs.readSync(file, line, 0, line.length, 0))
   let atStart = ''

@@ -165,6 +165,7 @@ export class ReadPool {
       name: 'read-pool',
       resourceLimits: { maxYoungGenerationSizeMb: 2 },
     })
+
     worker.on('message', (costs: readonly ReadCost[] | number) => {
       if (typeof costs === 'number') {
         thread.heapBytes = costs
@@ -177,6 +178,7 @@ export class ReadPool {
       if (this.#maxThreadCount > 0) worker.unref()
       this.#dispatch()
     })
+
     worker.on('error', (error) => this.#onThreadFailure(error))
     const exited = new Promise<void>((resolve) => {
       worker.on('exit', () => {
@@ -186,6 +188,7 @@ export class ReadPool {
         resolve()
       })
     })
+
     const thread: Thread = { worker, tasks: [], exited, heapBytes: 0 }
     this.#threads.add(thread)
     return thread

@@ -90,15 +90,18 @@ export async function openEngine(
   checkArgument('options', options, rocksdbEngineOptionsCheck)
   const settings = withDefaults(options)
   checkRocksdbAvailable(options.path)
+
   const absolutePath = resolvePath(settings.path)
   if (openingPaths.has(absolutePath)) throw new FileLockedError(absolutePath, 'this process')
   openingPaths.add(absolutePath)
+
   let syncMarker: SyncMarker | undefined
   let database: Database | undefined
   try {
     if (!settings.readOnly) syncMarker = await SyncMarker.open(settings.path)
     const syncedNumber = syncMarker?.commitNumber ?? (await readSyncMarker(settings.path)) ?? 0
     await closeUnflushedDatabase(settings.path)
+
     // A writable open would delete the files that a corrupt MANIFEST no longer lists.
     if (syncedNumber > 0 && !settings.readOnly) {
       const trial = new Database({ ...settings, readOnly: true })
@@ -110,6 +113,7 @@ export async function openEngine(
         trial.close()
       }
     }
+
     database = new Database(settings)
     if (!settings.readOnly) removeUnfinishedBlobFiles(database)
     return new RocksdbEngine(database, syncMarker, database.checkCommitNumber(syncedNumber), settings, moveAway)
@@ -162,6 +166,7 @@ class RocksdbEngine implements KvEngine {
     this.corrupted = new Promise((resolve) => {
       this.#reportCorruption = resolve
     })
+
     const toError = this.#toError
     const snapshots = new SharedSnapshots(database)
     const threadData = { bindingPath: database.bindingPath, databasePath: database.path }
@@ -174,11 +179,13 @@ class RocksdbEngine implements KvEngine {
       isClosed: false,
     }
     this.#context = context
+
     // A range deletion continues while the engine closes, so its snapshot is not among those that `close` releases.
     const iterate = (cf: ColumnFamily, options: IterateOptions) =>
       new RocksdbSnapshot({ ...context, open: new Set(), isClosed: false }).intoIterator(cf, options)
     const queue = new WriteQueue({ database, snapshots, syncMarker, iterate, toError }, commitNumber)
     this.#queue = queue
+
     this.flowControlFactors = {
       ...rocksdbSignals(
         columnFamilies.map((name) => ({

@@ -97,6 +97,7 @@ export async function readSyncMarker(directory: string): Promise<number | undefi
     if (dataFile === undefined && !names.includes('CURRENT')) return undefined
     throw createCorruptionError(path, 'the file is missing, so this database was not created by this engine')
   }
+
   if (dataFile !== undefined && !names.includes('CURRENT'))
     throw createCorruptionError(join(directory, 'CURRENT'), `the file is missing, but ${dataFile} exists`)
   if (names.includes('CURRENT')) {
@@ -105,6 +106,7 @@ export async function readSyncMarker(directory: string): Promise<number | undefi
       throw createCorruptionError(join(directory, 'CURRENT'), 'it names no MANIFEST')
     if (!names.includes(manifest)) throw createCorruptionError(join(directory, manifest), 'the file is missing')
   }
+
   const bytes = await readFile(path)
   // The file has been created but not written yet, or a crash interrupted that.
   if (!names.includes('CURRENT') && bytes.every((byte) => byte === 0)) return undefined

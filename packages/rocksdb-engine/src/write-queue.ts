@@ -201,9 +201,11 @@ export class WriteQueue {
         if (change.type === 'put') handles[change.cf].putSync(change.key as NativeKey, change.value, id)
         else handles[change.cf].removeSync(change.key as NativeKey, id)
       }
+
       const number = Buffer.allocUnsafe(8)
       number.writeBigUInt64BE(BigInt(this.#commitNumber + 1))
       handles.meta.putSync(commitNumberKey as NativeKey, number, id)
+
       snapshots.beforeCommit()
       await new Promise<void>((resolve, reject) => transaction.commit(resolve, reject))
       this.#commitNumber++
