@@ -281,12 +281,14 @@ export class CommandScheduler {
     this.#metrics.priorities.add(1, priority)
     if (this.#closed) return Promise.reject(new ClosedError('scheduler'))
     if (options.signal?.aborted) return Promise.reject(commandCancelledError(job.name))
+
     // Every lock contains a copy of the primary key, so a small request can expand to gigabytes of writes.
     // `writeBytes` is only an estimate: the exact size is checked after the changes are built.
     const { raftEntryMaxBytes } = this.#options
     if (job.writeBytes > raftEntryMaxBytes + estimateMarginBytes) {
       return Promise.reject(new RaftEntryTooLargeError(job.kv.regionId, job.writeBytes, raftEntryMaxBytes))
     }
+
     const heapBytes = job.writeBytes + job.latchKeys.length * heapBytesPerKey
     if (heapBytes > smallCommandHeapBytes && this.#heapBytes + heapBytes > maxHeapBytes) {
       return Promise.reject(
@@ -295,9 +297,11 @@ export class CommandScheduler {
           : new ServerIsBusyError('scheduler is busy'),
       )
     }
+
     const rejection = this.#admission.enter(job, priority === 'high', options.requestSource ?? '')
     if (rejection !== undefined) return Promise.reject(rejection)
     this.#heapBytes += heapBytes
+
     return new Promise<R>((resolve, reject) => {
       const startedAt = this.#deps.clock.now()
       const task: Task<R> = {
@@ -336,6 +340,7 @@ export class CommandScheduler {
       this.#schedule(task)
       return
     }
+
     const startedAt = this.#deps.clock.now()
     const { deadline, signal } = task.options
     const fail = (error: unknown) => this.#runStep(task, () => this.#fail(task, error))
@@ -350,6 +355,7 @@ export class CommandScheduler {
           )
     task.wait = { startedAt, timer, onAbort, fail }
     this.#waits.add(task.wait)
+
     // If max_ts is synced, this store is the region's leader, so the check can be skipped.
     if (!this.#deps.concurrency.isMaxTsSynced(task.job.kv.regionId)) void this.#checkLeader(task.job.kv, task.wait)
   }
@@ -444,6 +450,7 @@ export class CommandScheduler {
       return
     }
     this.#countStage(task.job, 'process')
+
     // Leadership may move to another store and back while this command reads. The snapshot lacks the writes made in
     // between, so the write must be rejected if the term has changed (TiKV src/storage/txn/scheduler.rs sets the term
     // in the same way). The snapshot's epoch is set too, so that the write gets an epoch check even if the client sent
@@ -452,6 +459,7 @@ export class CommandScheduler {
     task.target = { regionId, peer, addsData, epoch: snapshot.region?.epoch, term: snapshot.term }
     task.locks = snapshot.locks
     task.snapshot = snapshot
+
     let result: MaybePromise<WriteResult<R>>
     try {
       result = (task.job as WriteCommand<R>).process(snapshot, this.#env)
@@ -484,12 +492,14 @@ export class CommandScheduler {
       return
     }
     if (this.#failIfCancelled(task)) return
+
     const writeBytes = writeSizeBytes(result.changes)
     const { raftEntryMaxBytes } = this.#options
     if (writeBytes > raftEntryMaxBytes) {
       this.#fail(task, new RaftEntryTooLargeError(task.job.kv.regionId, writeBytes, raftEntryMaxBytes))
       return
     }
+
     const deadline = task.options.deadline ?? task.startedAt + defaultDeadlineMs
     const onCharged = (_: Task<R>, rejection: Error | undefined) => {
       if (rejection !== undefined) {
@@ -499,6 +509,7 @@ export class CommandScheduler {
       task.refundableBytes = writeBytes
       this.#write(task, result)
     }
+
     let charged: MaybePromise<Error | undefined>
     try {
       charged = this.#admission.charge(task.job, writeBytes, deadline)
@@ -516,15 +527,18 @@ export class CommandScheduler {
       this.#fail(task, new ServerIsBusyError('a range that contains the key is being deleted'))
       return
     }
+
     // A range deletion has no other changes, and the same range in each column family.
     const [first] = result.changes
     const deletion = first?.type === 'delete-range' ? first : undefined
     this.#countStage(task.job, 'write')
     this.#metrics.keysWritten.observe(result.changes.length, task.job.name)
     if (result.released !== undefined) wakeUpWaiters(this.#waiterManager, result.released)
+
     task.hasSubmittedWrite = true
     const chargedBytes = task.refundableBytes
     task.refundableBytes = 0
+
     const deadlineTimer = this.#respondAtDeadline(task)
     const timer = this.#startWriteTimer()
     const onStage = (stage: WriteStage) => {
@@ -534,6 +548,7 @@ export class CommandScheduler {
       task.resolve(result.response)
       this.#markResponded(task)
     }
+
     const onWritten = () => {
       if (deletion !== undefined) this.#deletionFence.end(deletion)
       task.waits.raftMs += timer.end()
@@ -544,6 +559,7 @@ export class CommandScheduler {
       if (task.hasResponded) task.options.onLateOutcome?.()
       this.#completeRound(task, result)
     }
+
     const onError = (thrown: unknown) => {
       if (deletion !== undefined) this.#deletionFence.end(deletion)
       task.waits.raftMs += timer.end(thrown)
@@ -559,6 +575,7 @@ export class CommandScheduler {
       if (task.hasResponded) task.options.onLateOutcome?.(error)
       this.#fail(task, error)
     }
+
     let written: MaybePromise<void>
     try {
       if (deletion !== undefined) this.#deletionFence.begin(deletion)

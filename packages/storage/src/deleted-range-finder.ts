@@ -17,6 +17,7 @@ export function deletedRangeFinder(kv: Kv): RegionObserver {
       upperBound: versionsEnd(keyOf(last)),
       readTs: tsOf(first),
     }
+
     const snapshot = await kv.snapshot({ regionId: id, epoch })
     const scanner = openScanner(snapshot, { ...range, order: 'ascending', isolation: 'si', keysOnly: true })
     try {
@@ -26,6 +27,7 @@ export function deletedRangeFinder(kv: Kv): RegionObserver {
       snapshot.release()
     }
   }
+
   return {
     onWrite(region, { changes }) {
       if (changes.length < minDeleteCount) return

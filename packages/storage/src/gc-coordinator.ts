@@ -169,6 +169,7 @@ export class GcCoordinator {
     const began = this.#options
     const keepsMore = () =>
       this.#options.lifeTimeMs > began.lifeTimeMs || (this.#options.isEnabled === false && began.isEnabled !== false)
+
     const current = await placementDriver.gcSafePoint()
     // Upstream PD does not record that an application manages the safe point. The only sign of external GC is then
     // that the safe point has advanced since this coordinator last saw it.
@@ -177,27 +178,33 @@ export class GcCoordinator {
     const manager = await this.#manager()
     if (manager === 'tidb') return this.#limitTidb(current)
     if (isAdvancedExternally || manager === 'application') return { type: 'external', safePoint: current }
+
     const expired = safePointAt(await placementDriver.timestamps(1), lifeTimeMs)
     if (expired <= current) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
+
     const { resolvedCount, oldestAliveStartTs } = await this.#resolveLocks(expired)
     const target = belowTransaction(expired, await this.#deps.oldestSnapshotTs?.())
     if (target <= current) {
       this.#heldBackMs = 0
       return { type: 'blocked', safePoint: current, blockedBy: 'gc.snapshot-idle-timeout' }
     }
+
     const candidate: bigint = belowTransaction(target, oldestAliveStartTs)
     if (candidate <= current) this.#heldBackMs = physicalMs(target) - physicalMs(current)
     if (candidate <= current)
       return { type: 'blocked', safePoint: current, blockedBy: `transaction ${oldestAliveStartTs}` }
+
     // Check again: an application may have taken over GC while the locks were being resolved, and the next steps
     // cannot be undone. A TiDB that registers after this check has written nothing at or before `target`.
     if ((await this.#manager()) !== 'built-in') return { type: 'external', safePoint: current }
     if (keepsMore()) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
+
     const minServiceSafePoint = await this.#advanceGcWorker(candidate)
     const safePoint = minServiceSafePoint.safePoint < candidate ? minServiceSafePoint.safePoint : candidate
     this.#heldBackMs = physicalMs(target) - physicalMs(safePoint)
     if (safePoint <= current)
       return { type: 'blocked', safePoint: current, blockedBy: `service ${minServiceSafePoint.serviceId}` }
+
     await placementDriver.advanceTxnSafePoint(safePoint)
     await this.#sleep(this.#options.noticeMs ?? safePointCacheIntervalMs)
     if (keepsMore()) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
@@ -280,6 +287,7 @@ export class GcCoordinator {
       this.#failingSince = undefined
       return Math.min(recheckIntervalMs, runIntervalMs)
     }
+
     try {
       const outcome = await this.run()
       this.#failingSince = undefined
@@ -301,6 +309,7 @@ export class GcCoordinator {
     const { logger } = this.#deps
     const safePointTime = new Date(physicalMs(outcome.safePoint)).toISOString()
     const safePointFields = { safePoint: outcome.safePoint, safePointTime }
+
     if (outcome.type === 'advanced') {
       logger.info('advanced the GC safe point', {
         ...safePointFields,

@@ -105,6 +105,7 @@ export function createLatches(slotCount: number): Latches {
     ticket.onAcquired = undefined
     if (!ticket.held) dequeue(ticket)
     ticket.held = false
+
     // Transfer every slot before waking any waiter, so that callbacks see a consistent table.
     const successors: Ticket[] = []
     for (let position = 0; position < ticket.acquiredCount; position++) {
@@ -116,6 +117,7 @@ export function createLatches(slotCount: number): Latches {
         slots.delete(index)
         continue
       }
+
       slot.head = successor.next
       if (slot.head === undefined) slot.tail = undefined
       successor.next = undefined
@@ -124,6 +126,7 @@ export function createLatches(slotCount: number): Latches {
       successors.push(successor)
     }
     for (const successor of successors) advance(successor)
+
     // Determine which tickets to wake before calling any callback, because a woken command may finish synchronously
     // and wake other tickets itself.
     const granted = successors.filter((successor) => successor.held)

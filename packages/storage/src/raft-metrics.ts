@@ -96,6 +96,7 @@ export function withSnapshotMetrics(kv: Kv, { clock, telemetry }: RaftMetricsDep
     failures.add(1, 'snapshot', statusOf(error))
     return error
   }
+
   const awaitSnapshot = async (snapshot: Promise<KvSnapshot>) => {
     const startedAt = clock.now()
     try {
@@ -106,6 +107,7 @@ export function withSnapshotMetrics(kv: Kv, { clock, telemetry }: RaftMetricsDep
       throw countFailure(error)
     }
   }
+
   return {
     snapshot(context: KvContext, read?: ReplicaRead): MaybePromise<KvSnapshot> {
       let snapshot: MaybePromise<KvSnapshot>
@@ -114,6 +116,7 @@ export function withSnapshotMetrics(kv: Kv, { clock, telemetry }: RaftMetricsDep
       } catch (error) {
         throw countFailure(error)
       }
+
       // Nearly every snapshot is available synchronously. Record 0 for those without reading the clock.
       if (isPromise(snapshot)) return awaitSnapshot(snapshot)
       durationSeconds.observe(0, 'snapshot')

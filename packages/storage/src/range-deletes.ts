@@ -54,6 +54,7 @@ export class RangeDeletes {
     const start = encodeKey(startKey)
     const end = endKey.length === 0 ? emptyBytes : encodeKey(endKey)
     apiVersion.checkRanges(context.apiVersion ?? 0, 'txn', 'delete_range', [{ start, end }])
+
     const command: WriteCommand<Uint8Array> = {
       name: 'delete_range',
       kv: context.kv,
@@ -67,11 +68,13 @@ export class RangeDeletes {
         return { changes: notifyOnly ? [] : deletions, response: end }
       },
     }
+
     const options = executeOptions(context, clock)
     const execute = async (onLateOutcome?: () => void) =>
       void (await scheduler.execute(command, { ...options, onLateOutcome }))
     const deletesNothing = notifyOnly || (endKey.length > 0 && compareBytes(startKey, endKey) >= 0)
     if (deletesNothing) return execute()
+
     const process: WriteCommand<Uint8Array>['process'] = ({ region }) => {
       buildRangeDeletions(region, start, end)
       return { changes: [], response: end.length === 0 ? region.endKey : end }

@@ -157,11 +157,13 @@ export class RangeDeletionLog {
     } catch {
       // The record starts over. Its new `sinceTs` tells backups that earlier deletions are unknown.
     }
+
     const meta = (await placementDriver.isBootstrapped()) ? await placementDriver.store(store.storeId) : undefined
     const isComplete =
       previous === undefined
         ? meta === undefined && store.isEmpty
         : previous.startTimestamp >= (meta?.startTimestamp ?? 0)
+
     const deletions = previous?.deletions ?? []
     const now = isComplete && deletions.length === 0 ? 0n : await placementDriver.timestamps(1)
     const log = new RangeDeletionLog(deps, name, {

@@ -94,6 +94,7 @@ class RawRangeScan {
     const pairs = this.#pairs
     const isVersioned = apiVersion.rawVersions !== undefined
     const after = (key: Uint8Array) => (isVersioned ? versionsEnd(key) : concatBytes(key, Uint8Array.of(0)))
+
     let liveKey: Uint8Array | undefined
     // Without versions, the engine steps over deleted keys itself, and does not say how many.
     let deletedCount = !isVersioned ? minDeletedCount : followsDeleted ? minDeletedCount - 1 : 0
@@ -103,21 +104,25 @@ class RawRangeScan {
       if (cf === 'default' && compareBytes(run.start, run.end) < 0)
         this.#snapshot.addDeletedRange?.('raw', run, BigInt(nowUnixSeconds))
     }
+
     const visit = (storedKey: Uint8Array, storedValue: Uint8Array): boolean => {
       const decoded = apiVersion.decodeRawValue(storedValue, nowUnixSeconds)
       if (decoded === undefined) {
         deletedCount++
         return true
       }
+
       if (deletedCount >= minDeletedCount) endRun(storedKey)
       liveKey = storedKey
       deletedCount = 0
+
       const key = apiVersion.decodeRawKey(storedKey)
       // A view of the key would keep the value alive.
       const pair = keyOnly ? { key: new Uint8Array(key), value: emptyBytes } : { key, value: decoded.value }
       budget.charge(pair.key, pair.value)
       return pairs.push(pair) < limit
     }
+
     const options = {
       apiVersion,
       density,

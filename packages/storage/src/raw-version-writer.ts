@@ -46,12 +46,14 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
     const { regionId } = context
     const term = maxTsSync.syncedTerm(regionId)
     if (term === undefined) throw await this.#notSyncedError(context)
+
     const timestamp = inFlight.begin(regionId)
     if (timestamp === undefined) {
       await inFlight.refill()
       // Check everything again, because leadership may have moved meanwhile.
       return this.write(context, changes, onStage)
     }
+
     const versions = changes.map((change) =>
       change.type === 'put' ? { ...change, key: format.versionKey(change.key, timestamp) } : change,
     )

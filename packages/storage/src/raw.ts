@@ -112,6 +112,7 @@ export class RawStore {
     const { context, keys } = request
     const cf = this.#checkKeys('raw_batch_get', request, keys)
     const encodedKeys = keys.map((key) => this.#deps.apiVersion.encodeRawKey(key))
+
     return this.#readWithBudget(context, (snapshot, budget) => {
       for (const key of encodedKeys) checkKeyInRegion(key, snapshot.region)
       const pairs: RawPair[] = []
@@ -133,6 +134,7 @@ export class RawStore {
           },
         )
       }
+
       const pageCount = Math.ceil(keys.length / pageKeyCount)
       return chain(repeatTimes(this.#startTimeSlice('raw_batch_get', context), pageCount, readPage), () => pairs)
     })
@@ -237,6 +239,7 @@ export class RawStore {
     this.#countCommand('raw_delete_range')
     apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_delete_range', [{ start, end }])
     const cf = apiVersion.rawColumnFamily(request.cf ?? '')
+
     const options = executeOptions(context, clock)
     const encodedStart = apiVersion.encodeRawKey(start)
     const region = await readSnapshot(this.#deps, context, (snapshot) => snapshot.region)
@@ -250,6 +253,7 @@ export class RawStore {
       if (order > 0) throw invalidRequestRangeError(encodedStart, encodedEnd, region.startKey, region.endKey)
       if (order === 0) return
     }
+
     const contextWithEpoch = { ...context.kv, epoch: context.kv.epoch ?? region.epoch }
     const changes = [{ type: 'delete-range', cf, start: encodedStart, end: encodedEnd }] as const
     const write = (onLateOutcome?: () => void) =>
@@ -315,6 +319,7 @@ export class RawStore {
     const { apiVersion, checksum } = this.#deps
     this.#countCommand('raw_checksum')
     apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_checksum', ranges)
+
     const slice = this.#startTimeSlice('raw_checksum', context)
     let xor = 0n
     let totalKvCount = 0
@@ -329,6 +334,7 @@ export class RawStore {
       totalBytes += key.length + value.length
       return true
     }
+
     return readSnapshot(this.#deps, context, (snapshot) => {
       const summed = repeatTimes(slice, ranges.length, (index) => {
         const { start, end } = ranges[index]!
@@ -353,6 +359,7 @@ export class RawStore {
       if (!(error instanceof StrataError)) throw error
       for (const index of indexes) outcomes[index] = { error }
     }
+
     const read = (snapshot: KvSnapshot): MaybePromise<void> => {
       const inRegionIndexes: number[] = []
       const encodedKeys: Uint8Array[] = []
@@ -367,6 +374,7 @@ export class RawStore {
         inRegionIndexes.push(index)
         encodedKeys.push(key)
       }
+
       return chain(this.#createReader(snapshot).getMany(cf, encodedKeys), (found) => {
         for (const [position, index] of inRegionIndexes.entries()) {
           const value = this.#decode(found[position])
@@ -374,6 +382,7 @@ export class RawStore {
         }
       })
     }
+
     return withCatch(() => readSnapshot(this.#deps, { kv }, read), fail)
   }
 
@@ -419,6 +428,7 @@ export class RawStore {
     try {
       const changes = buildChanges(this.#checkWrite(forCas ? 'raw_atomic_store' : command, request, keys))
       if (changes.length === 0) return Promise.resolve()
+
       const { clock, scheduler, writer } = this.#deps
       const options = executeOptions(context, clock)
       return forCas

@@ -182,6 +182,7 @@ export class Storage {
     this.#deps = deps
     this.apiVersion = deps.apiVersion
     this.#pessimisticLocks = options.pessimisticLocks
+
     const commandCounter = createCommandCounter(deps.telemetry)
     const concurrency = createConcurrencyManager(deps)
     const rawKeys = deps.apiVersion.rawVersions?.range
@@ -190,11 +191,13 @@ export class Storage {
     this.#scheduler = scheduler
     this.concurrency = concurrency
     this.replicaReadGuard = replicaReadGuard(concurrency)
+
     const limits = { ...options, quota: deps.responseQuota ?? new ByteQuota(defaultResponseQuotaBytes) }
     const responseMemory = new ResponseMemory(deps.clock, limits)
     const readPool = new ReadPool(deps.clock)
     this.#reads = new TxnReads({ ...deps, concurrency, readPool, responseMemory, commandCounter }, limits)
     this.#rangeDeletes = new RangeDeletes({ ...deps, scheduler, commandCounter })
+
     const { kv, apiVersion } = deps
     const inFlight = new RawWriteTracker(new BatchTsoProvider(deps, options.rawTimestamps))
     const maxTsSync = new MaxTsSync({
@@ -204,6 +207,7 @@ export class Storage {
     })
     this.#maxTsSync = maxTsSync
     this.rawWritesInFlight = inFlight
+
     const { rawVersions: format } = apiVersion
     const writer = format === undefined ? kv : new RawVersionWriter({ kv, format, inFlight, maxTsSync })
     const rawDeps = { ...deps, apiVersion, scheduler, writer, readPool, responseMemory, commandCounter }

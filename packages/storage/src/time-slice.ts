@@ -43,6 +43,7 @@ export function startTimeSlice(
   let usedMs = 0
   let poolTask: ReadPoolTask | undefined
   const release = () => poolTask?.release()
+
   return {
     isExhausted: () => clock.now() >= startedAt + sliceMs,
     release,
@@ -51,6 +52,7 @@ export function startTimeSlice(
       release()
       poolTask ??= readPool?.enter()
       await (poolTask === undefined ? sleep(clock, 0) : poolTask.acquire(usedMs))
+
       startedAt = clock.now()
       if (limits.signal?.aborted) throw commandCancelledError(command)
       if (deadline !== undefined && startedAt >= deadline) throw new ServerIsBusyError('deadline is exceeded')

@@ -112,16 +112,19 @@ export class TxnReads {
 
   batchGet({ context, keys, version }: BatchGetRequest): MaybePromise<readonly KvPair[]> {
     this.#countAndCheckKeys('batch_get', context, keys)
+
     const encodedKeys = encodeKeys(keys)
     const view = readView(version, context)
     this.#deps.concurrency.updateMaxTs(version)
     const unlocked = awaitMemoryLocks(this.#deps, context, view, (check) => {
       for (const key of encodedKeys) this.#deps.concurrency.checkKey(key, check)
     })
+
     const slice = this.#startTimeSlice('batch_get', context)
     const replicaRead = needsReplicaReadCheck(context)
       ? { readTs: version, ranges: encodedKeys.map(singleKeyRange) }
       : undefined
+
     const read = (snapshot: KvSnapshot, budget: ResponseBudget) => {
       const pairs: KvPair[] = []
       const add = (outcome: ReadOutcome, index: number) => {
@@ -131,6 +134,7 @@ export class TxnReads {
         chargePair(budget, pair)
         pairs.push(pair)
       }
+
       for (const key of encodedKeys) checkKeyInRegion(key, snapshot.region)
       this.#deps.checkSafePoint?.(version)
       let readCount = 0
@@ -143,6 +147,7 @@ export class TxnReads {
       )
       return chain(done, () => pairs)
     }
+
     return chain(unlocked, () => this.#readWithBudget(context, read, replicaRead))
   }
 
@@ -174,12 +179,14 @@ export class TxnReads {
     const { apiVersion, concurrency } = this.#deps
     const ranges = request.ranges.map((raw) => Object.assign(encodeScanBounds(raw.start, raw.end, false), { raw }))
     apiVersion.checkRanges(context.apiVersion ?? 0, 'txn', 'scan', ranges)
+
     const view = readView(version, context)
     concurrency.updateMaxTs(version)
     const unlocked = awaitMemoryLocks(this.#deps, context, view, (check) => {
       for (const { start, end } of ranges) concurrency.checkRange(start, end, check)
     })
     if (unlocked !== undefined) await unlocked
+
     const slice = startTimeSlice('scan', context, this.#deps, rangeScanSliceMs)
     const read = async (snapshot: KvSnapshot) => {
       for (const range of ranges) checkRangeInRegion(range, snapshot)
@@ -196,6 +203,7 @@ export class TxnReads {
         scan.close()
       }
     }
+
     return readSnapshot(
       this.#deps,
       context,
@@ -208,6 +216,7 @@ export class TxnReads {
     const { concurrency, commandCounter } = this.#deps
     // As in TiKV, the API version is not checked: GC scans the locks of whole regions, regardless of key format.
     commandCounter('scan_lock')
+
     const range = encodeScanBounds(startKey, endKey, false)
     concurrency.updateMaxTs(maxVersion)
     // `checkMemoryLockConflict` is not used here, because it ignores some kinds of lock and a lock scan must report
@@ -216,6 +225,7 @@ export class TxnReads {
       if (lock.startTs <= maxVersion) throw new KeyIsLockedError(lockInfo(key, lock))
     })
     if (isEmptyRange(range)) return []
+
     const slice = this.#startTimeSlice('scan_lock', context)
     return this.#readWithBudget(context, (snapshot, budget) => {
       const found: LockInfo[] = []
@@ -230,6 +240,7 @@ export class TxnReads {
             budget.charge(info.key, info.primary)
             found.push(info)
           }
+
           const last = locks.at(-1)
           if (!hasMore || last === undefined || found.length === limit) return false
           start = concatBytes(last.key, Uint8Array.of(0))
@@ -296,6 +307,7 @@ export class TxnReads {
       expectedCount: limit * Math.max(1, sampleStep),
       fillCache: !request.context.notFillCache,
     })
+
     const slice = this.#startTimeSlice('scan', request.context)
     const pairs: KvPair[] = []
     let visibleCount = 0
@@ -315,6 +327,7 @@ export class TxnReads {
         return !batch.isLast
       })
     }
+
     const done = withFinally(
       () => repeat(slice, readPage),
       () => scanner.close(),

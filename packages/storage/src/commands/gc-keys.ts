@@ -27,6 +27,7 @@ export function gcKeysCommand(request: GcKeysRequest): WriteCommand<GcDeleteResp
       let completedCount = 0
       let foundCount = 0
       let deletedCount = 0
+
       for (const key of keys) {
         const outcome = yield* gcKey(reader, txn, key, safePoint, maxWriteBytes)
         foundCount += outcome.foundCount
@@ -35,6 +36,7 @@ export function gcKeysCommand(request: GcKeysRequest): WriteCommand<GcDeleteResp
         completedCount++
         if (txn.writeBytes >= maxWriteBytes || clock.now() >= deadline) break
       }
+
       return finalResult(txn.changes, { completedCount, foundCount, deletedCount })
     },
   })

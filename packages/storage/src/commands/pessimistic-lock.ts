@@ -139,6 +139,7 @@ function* lockKeys(
   }: { request: PessimisticLockRequest; options: PessimisticLockOptions; keys: readonly Uint8Array[] },
 ): Steps<WriteResult<PessimisticLockResult>> {
   checkRequest(request, keys, env)
+
   let batch: LockBatch
   try {
     batch = yield* acquireLocks(reader, request, keys, env)
@@ -147,12 +148,15 @@ function* lockKeys(
     const expired = yield* findExpiredLocks(reader, request, keys, error.lockInfo, env)
     return finalResult([], beginWait(request, options, new KeysAreLockedError(error.lockInfo, expired), env))
   }
+
   const { locks, results } = batch
   if (env.waiterManager.isIdle !== true)
     env.waiterManager.onAcquired?.({ startTs: request.startTs, keys: locks.map(({ key }) => decodeKey(key)) })
+
   const locked = { type: 'locked', results } as const
   const useInMemoryLocks = options.pipelined && options.inMemory && memoryLocks.supports.holds
   if (useInMemoryLocks && memoryLocks.acquire(locks) === 'acquired') return finalResult([], locked)
+
   const txn = new MvccTxn(request.startTs)
   const yielder = new CommandYielder(env.clock)
   for (const { key, lock } of locks) {
@@ -268,10 +272,12 @@ function* acquireLocks(
     locksOnlyIfExists,
     allowsConflict,
   }
+
   const locks: MemoryLockEntry[] = []
   const results: LockedKeyResult[] = []
   let valueBytes = 0
   const yielder = new CommandYielder(env.clock)
+
   for (const [index, key] of keys.entries()) {
     const { mustNotExist = false } = request.keys[index]!
     const { lock, exists, value, conflictTs } = yield* acquirePessimisticLock(

@@ -140,6 +140,7 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
       expectedForUpdateTs,
     }),
   )
+
   const command = txnCommand({
     name: 'prewrite',
     purpose: 'normal',
@@ -153,6 +154,7 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
     ),
     processWrite: (reader, env) => new Prewriter(request, mutations, env).processWrite(reader),
   })
+
   if (request.tryOnePhase || request.asyncCommitSecondaries !== undefined) {
     command.commitWaitTs = ({ minCommitTs, onePhaseCommitTs }) => commitWaitTs(request, onePhaseCommitTs || minCommitTs)
   }
@@ -293,6 +295,7 @@ class Prewriter implements TxnConcurrencyControl {
     let lockedBytes = 0
     let failedAssertion: AssertionFailedError | undefined
     const yielder = new CommandYielder(this.env.clock)
+
     for (const [index, mutation] of this.mutations.entries()) {
       try {
         yield* this.prewriteOne(reader, this.properties(mode), mutation, this.request.mutations[index]!.key)
@@ -303,6 +306,7 @@ class Prewriter implements TxnConcurrencyControl {
           if (record.type === 'record' && record.write.kind !== 'rollback')
             return this.alreadyCommittedResult(record.commitTs)
         }
+
         if (error instanceof KeyIsLockedError) {
           locked.push(error)
           lockedBytes += lockInfoBytes(error.lockInfo)
@@ -315,6 +319,7 @@ class Prewriter implements TxnConcurrencyControl {
       }
       if (yielder.isPauseDue()) yield yielder.pause().then(() => this.refreshMaxTsBound())
     }
+
     if (failedAssertion !== undefined && locked.length === 0) throw failedAssertion
     if (locked.length > 0) return this.resultWithoutChanges({ locked, minCommitTs: 0n, onePhaseCommitTs: 0n })
     yield* this.awaitCommitTsBounds()

@@ -86,6 +86,7 @@ export function resolveLockCommand(request: ResolveLockRequest): WriteCommand<vo
         yield* cleanupKey(reader, txn, key, 0n, 'collapsible')
         return
       }
+
       try {
         yield* commitKey(reader, txn, key, commitTs)
       } catch (error) {

@@ -53,6 +53,7 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
       // The response counts as a read at each of these timestamps, so any `min_commit_ts` calculated later must be
       // above them.
       for (const timestamp of [lockTs, callerStartTs, currentTs]) env.concurrency.updateMaxTs(timestamp)
+
       const { maxTsBound } = env.concurrency
       const exceedsMaxTsLimit = () =>
         [callerStartTs, currentTs].some((ts) => ts !== maxTimestamp && ts > maxTsBound.limit)
@@ -61,6 +62,7 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
       // A reader with a future timestamp must wait for the lock. Pushing `minCommitTs` into the future would prevent
       // the transaction from committing.
       const effectiveRequest = mayPushMinCommitTs && exceedsMaxTsLimit() ? { ...request, callerStartTs: 0n } : request
+
       const txn = new MvccTxn(lockTs)
       const status = yield* checkTxnStatus(reader, txn, key, effectiveRequest)
       yield* wait(checkRollbackRecord(txn, key, request.context.kv, env))
@@ -97,6 +99,7 @@ export function checkSecondaryLocksCommand(
     keys,
     *processWrite(reader, env) {
       env.concurrency.updateMaxTs(request.startTs)
+
       const txn = new MvccTxn(request.startTs)
       const locks: LockInfo[] = []
       let lockBytes = 0
@@ -107,6 +110,7 @@ export function checkSecondaryLocksCommand(
           yield* wait(checkRollbackRecord(txn, key, request.context.kv, env))
           return resultWithReleasedLocks(txn, 0n, status)
         }
+
         lockBytes += lockInfoBytes(status.lock)
         if (lockBytes > maxCommandResponseBytes) throw responseTooLargeError(maxCommandResponseBytes)
         locks.push(status.lock)

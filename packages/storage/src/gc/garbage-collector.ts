@@ -163,6 +163,7 @@ export class GarbageCollector {
           throw new KeyNotInRegionError(start, snapshot.region)
         return strategy.find(snapshot, range)
       }
+
       // The deletion reads the keys again, so their snapshot need not confirm the leadership.
       const idle = this.#deps.idleSnapshot?.(region.id)
       const page: GarbagePage = await (idle === undefined
@@ -171,6 +172,7 @@ export class GarbageCollector {
             () => find(idle),
             () => idle.release(),
           ))
+
       keys.push(...page.keys)
       next = page.next
       if (this.#slice.isExhausted()) await this.#slice.pause()

@@ -64,11 +64,13 @@ function* removeVersions(
     writeBytes += versionKey.length
   }
   const result = () => finalResult(changes, { completedCount, foundCount, deletedCount: changes.length })
+
   const cursor = snapshot.iterate('default', { lowerBound: keys[0]!, upperBound: versionsEnd(keys.at(-1)!) })
   try {
     for (const key of keys) {
       const seekResult = cursor.seek(appendTs(key, safePoint))
       if (isPromise(seekResult)) yield* awaitPromise(seekResult)
+
       let obsoleteNewestKey: Uint8Array | undefined
       for (let isNewest = true; cursor.valid && isVersionOf(cursor.key, key); isNewest = false) {
         // The next command resumes at this key. The newest version has not been deleted yet, so that command will
@@ -81,6 +83,7 @@ function* removeVersions(
         if (isPromise(moved)) yield* awaitPromise(moved)
       }
       if (obsoleteNewestKey !== undefined) remove(obsoleteNewestKey)
+
       completedCount++
       if (writeBytes >= maxWriteBytes || clock.now() >= deadline) break
     }
