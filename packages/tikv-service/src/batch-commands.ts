@@ -143,10 +143,12 @@ class BatchSession {
       this.#fail(overLimit('request-size', new RpcStatusError(rpcStatus.resourceExhausted, detail)))
       return
     }
+
     const retained = new RetainedMessage(this.#stream.retainMessage?.())
     this.#deps.requestBatchSize.observe(requests.length)
     this.#inFlight += requests.length
     const receivedAt = this.#deps.clock.now()
+
     for (let index = 0; index < requests.length && !this.#isClosed; index++) {
       const [request, requestId] = [requests[index]!, requestIds[index]!]
       if (requestId === Number.MAX_SAFE_INTEGER) {
@@ -157,6 +159,7 @@ class BatchSession {
       if (this.#isBlocked) this.#queued.push({ request, requestId, receivedAt, retained: retained.retain() })
       else this.#run(request, requestId, receivedAt, retained)
     }
+
     retained.release()
     if (!this.#isClosed) this.#applyBackpressure()
   }
@@ -170,6 +173,7 @@ class BatchSession {
       this.#respond(requestId, { cmd: undefined })
       return
     }
+
     const finish = (value: unknown) => {
       this.#deps.metrics.observe(name, startedAt, cmd.value)
       this.#respond(requestId, { cmd: { case: name, value } } as BatchCommandsResponse_Response)
@@ -180,6 +184,7 @@ class BatchSession {
         finish(result)
         return
       }
+
       retained.retain()
       result.then(
         (value) => {

@@ -19,6 +19,7 @@ export function checkLeaderService({ store, safeTimestamps }: CheckLeaderService
     return true
   }
   const safeTsOf = (id: RegionId): Timestamp => safeTimestamps.getSafeTs(id, store.replicaView(id)?.appliedIndex ?? 0)
+
   return [
     unary(tikvMethods.checkLeader, ({ regions, ts }) =>
       CheckLeaderResponse.create({ regions: regions.filter(checkLeader).map(({ regionId }) => regionId), ts }),

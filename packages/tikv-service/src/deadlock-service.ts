@@ -25,6 +25,7 @@ export function deadlockService(
         )
       stream.onHalfClose(() => stream.end())
       stream.onDrain(() => {})
+
       let hasEnded = false
       stream.onMessage((message) => {
         if (hasEnded) return
@@ -33,6 +34,7 @@ export function deadlockService(
           rejectNotLeader()
           return
         }
+
         const request = requestFromMessage(message)
         if (request === undefined) {
           hasEnded = true
@@ -40,6 +42,7 @@ export function deadlockService(
           stream.fail(new RpcStatusError(rpcStatus.invalidArgument, detail))
           return
         }
+
         const detectedDeadlock = detector.serve(request)
         if (detectedDeadlock !== undefined) stream.write(deadlockToMessage(detectedDeadlock))
       })

@@ -67,6 +67,7 @@ export function openLockManager(deps: LockManagerDeps, options: LockManagerOptio
     client: createDeadlockClient({ placementDriver, rpc }),
     partitionOf: deps.hasKeyspaces ? partitionOf : undefined,
   })
+
   const waiterManager = createWaiterManager(
     {
       clock,
@@ -84,6 +85,7 @@ export function openLockManager(deps: LockManagerDeps, options: LockManagerOptio
     },
     options,
   )
+
   return {
     waiterManager,
     recentDeadlocks,

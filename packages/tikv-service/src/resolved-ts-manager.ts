@@ -95,12 +95,14 @@ export class ResolvedTsManager {
       },
       { maxLockBytes },
     )
+
     this.safeTimestamps = deps.isEnabled ? this.timestamps.safeTimestamps : { getSafeTs: () => 0n, update() {} }
     this.#reporter = new ResolvedTsReporter(
       { ...deps, safeTimestamps: this.safeTimestamps },
       { intervalMs: deps.reportIntervalMs },
     )
     this.methods = checkLeaderService({ store, safeTimestamps: this.safeTimestamps })
+
     const gauge = (name: string, help: string) => telemetry.gauge({ name: `tikv_resolved_ts_${name}`, help })
     this.#metrics = {
       lowest: gauge('min_resolved_ts', 'Minimum resolved timestamp of the regions that this store leads.'),

@@ -70,6 +70,7 @@ function toMutations({ mutations, pessimisticActions, forUpdateTsConstraints }: 
       checksConstraints: check === 'constraints',
     }
   })
+
   for (const { index, expectedForUpdateTs } of forUpdateTsConstraints) {
     const mutation = converted[index]
     if (mutation === undefined) {

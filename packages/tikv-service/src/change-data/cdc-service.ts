@@ -72,6 +72,7 @@ export function openCdcService(deps: CdcServiceDeps, options: CdcServiceOptions)
   const { idleIntervalMs, sinkQuotaBytes, ...scanOptions } = options
   const { clock, telemetry, logger, clusterId, apiVersion, placementDriver, store, kv, resolvedTimestamps, pdLog } =
     deps
+
   const memoryQuota = new ByteQuota(sinkQuotaBytes)
   const advancer = new ResolvedTsAdvancer(clock, {
     idleIntervalMs,
@@ -102,16 +103,19 @@ export function openCdcService(deps: CdcServiceDeps, options: CdcServiceOptions)
     },
     scanOptions,
   )
+
   const metrics = new SinkMetrics(telemetry, memoryQuota)
   const stopListening = resolvedTimestamps.onAdvance((regions) => {
     for (const { region, resolvedTs } of regions) capture.resolve(region.id, resolvedTs)
     metrics.update(capture.regionIds, (regionId) => resolvedTimestamps.resolvedTsOf(regionId))
   })
+
   const onSubscriptionError = (regionId: RegionId, error: StrataError, peer: string) => {
     // Region errors are not logged: they are routine, and clients retry after them.
     if (error instanceof RegionError) return
     logger.warn('CDC subscription terminated', { regionId, peer, error: String(error) })
   }
+
   const feeds = new Set<EventFeed>()
   return {
     capture,

@@ -37,6 +37,7 @@ export function toEventMessages(events: readonly ChangeEvent[], features: Stream
     if (batch.length > 0) messages.push({ events: batch, resolvedTs: undefined })
     batch = []
   }
+
   for (const event of events) {
     if (event.type === 'resolved') {
       if (!features.supportsBatchResolvedTs) {
@@ -61,6 +62,7 @@ export function toEventMessages(events: readonly ChangeEvent[], features: Stream
         createEvent(event.subscription, { case: 'error', value: toCdcError(event.error, event.subscription.regionId) }),
       )
   }
+
   flushBatch()
   return messages
 }
