@@ -45,6 +45,7 @@ export function buildCrc64Tables(polynomial: bigint): { low: Int32Array; high: I
   const polynomialHigh = Number(polynomial >> 32n)
   const low = new Int32Array(256 * crc64Slices)
   const high = new Int32Array(256 * crc64Slices)
+
   for (let byte = 0; byte < 256; byte++) {
     let registerLow = byte
     let registerHigh = 0
@@ -60,6 +61,7 @@ export function buildCrc64Tables(polynomial: bigint): { low: Int32Array; high: I
     low[byte] = registerLow
     high[byte] = registerHigh
   }
+
   for (let entry = 256; entry < low.length; entry++) {
     const previousLow = low[entry - 256]!
     const previousHigh = high[entry - 256]!

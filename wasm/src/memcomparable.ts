@@ -57,6 +57,7 @@ export function encodeBytesInto(key: Uint8Array, target: Uint8Array, offset: num
 function write(key: Uint8Array, target: Uint8Array, offset: number): number {
   const length = key.length
   const fullBytes = length - (length % groupBytes)
+
   // Copy byte by byte: for keys of tens of bytes, one call to `TypedArray.prototype.set` costs more than this whole
   // function.
   let at = 0
@@ -73,6 +74,7 @@ function write(key: Uint8Array, target: Uint8Array, offset: number): number {
     target[to + 8] = fullMarker
     to += encodedGroupBytes
   }
+
   const padding = groupBytes - (length - at)
   while (at < length) target[to++] = key[at++]!
   to += padding

@@ -16,6 +16,7 @@ export function createReferenceCrc32(polynomial: number): Crc32 {
   return (bytes, seed = 0) => {
     checkBytes('data', bytes)
     checkArgument('seed', seed, is.anyNumber)
+
     const end = bytes.length
     let register = ~seed
     let at = 0
@@ -39,6 +40,7 @@ export function createReferenceCrc32(polynomial: number): Crc32 {
         tables[256 + bytes[at + 14]!]! ^
         tables[bytes[at + 15]!]!
     }
+
     for (; at < end; at++) register = (register >>> 8) ^ tables[(register ^ bytes[at]!) & 0xff]!
     return ~register >>> 0
   }

@@ -16,6 +16,7 @@ export function createReferenceCrc64(polynomial: bigint): Crc64 {
   return (bytes, seed = 0n) => {
     checkBytes('data', bytes)
     checkArgument('seed', seed, is.bigint)
+
     const end = bytes.length
     let low = ~Number(seed & 0xffffffffn)
     let high = ~Number((seed >> 32n) & 0xffffffffn)
@@ -34,6 +35,7 @@ export function createReferenceCrc64(polynomial: bigint): Crc64 {
       low = lows[e0]! ^ lows[e1]! ^ lows[e2]! ^ lows[e3]! ^ lows[e4]! ^ lows[e5]! ^ lows[e6]! ^ lows[e7]!
       high = highs[e0]! ^ highs[e1]! ^ highs[e2]! ^ highs[e3]! ^ highs[e4]! ^ highs[e5]! ^ highs[e6]! ^ highs[e7]!
     }
+
     for (; at < end; at++) {
       const entry = (low ^ bytes[at]!) & 0xff
       low = ((low >>> 8) | (high << 24)) ^ lows[entry]!
