@@ -115,13 +115,14 @@ export class AdaptivePolicy implements FlowPolicy {
   readonly #tuning: Tuning
   readonly #demand = new ClientDemand()
   readonly #trees: LsmTree[] = []
-  /** The limit for L0 files and memtables. */
+  /** The limit for L0 files and memtables. Step 2 counts as throttling exactly while it is finite. */
   #limit = unlimited
   #lastObservedAt: Instant = 0
   /** The client write rate just before throttling began. */
   #unthrottledBytesPerSecond = 0
   /** Multiplier for the limit; above 1 when the backlog has been small for some time. */
   #growthFactor = 1
+  /** The limit at the last `FlowAction`. The returned limit is within a factor of `minReportedChange` of it. */
   #reportedLimit = unlimited
 
   constructor(thresholds: AdaptiveThresholds, options: AdaptivePolicyOptions = {}) {

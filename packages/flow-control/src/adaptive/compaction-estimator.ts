@@ -21,6 +21,15 @@ const maxWindowMs = 300_000
  */
 const overdueFactor = 2
 
+/** The phases of an estimator, in order. */
+type Phase =
+  /** There is no earlier observation to compare with. */
+  | 'new'
+  /** The next L0 file cannot be measured, because some of its data may have been written before the first observation. */
+  | 'first-file'
+  /** Each new L0 file measures the bytes that clients write per file. */
+  | 'measuring'
+
 /**
  * Estimates the write throughput that one LSM tree's compaction can sustain. The backlog is expressed in L0 files: the
  * pending work at all levels is converted to that unit. Unlike the actual L0 file count, which changes in large jumps,
@@ -35,16 +44,12 @@ export class CompactionEstimator {
   lastPeakFiles = 0
   readonly #busyThresholdFiles: number
   readonly #tuning: Tuning
-  /** Peak L0 file count since the last L0 compaction. */
+  #phase: Phase = 'new'
+  /** Peak L0 file count since the last L0 compaction. Invariant: it is at least `level0Files`. */
   #peakFiles = 0
   /** Bytes that clients write per new L0 file; 0 until measured. */
   #bytesPerFile = 0
   #bytesSinceFlush = 0
-  /**
-   * False until the first new L0 file appears. That file is not used to measure `#bytesPerFile`, because some of its
-   * data may have been written before the estimator started.
-   */
-  #hasSeenFile = false
   /** Bytes that compaction must write for each new L0 file; 0 until measured. */
   #compactionBytesPerFile = 0
   /**
@@ -52,17 +57,18 @@ export class CompactionEstimator {
    * metric only once there are enough files to trigger a compaction.
    */
   #uncountedFiles = 0
-  #pendingBytes: number | undefined
+  /** As the engine last reported them. */
   #rawPendingBytes = 0
+  /** What range deletions have added. Invariant: it is at most `#rawPendingBytes`. */
   #ignoredBytes = 0
-  #lastObservedAt: Instant | undefined
+  #lastObservedAt: Instant = 0
   /** Time during which compaction was saturated. */
   #busyMs = 0
   /** Client bytes written during `busyMs`. */
   #chargedBytes = 0
   /** Compaction progress during `busyMs`, as the bytes of client writes whose backlog it has cleared. */
   #compactedBytes = 0
-  /** Oldest first. */
+  /** Oldest first, and never empty. */
   readonly #samples: Sample[] = [{ busyMs: 0, chargedBytes: 0, compactedBytes: 0 }]
 
   /**
@@ -91,22 +97,24 @@ export class CompactionEstimator {
     { level0Files, pendingCompactionBytes }: CompactionBacklog,
     isThrottled: boolean,
   ): void {
-    const pendingBytes = this.#withoutDeletedRanges(pendingCompactionBytes, isDeletingRange)
-    const [filesBefore, backlogBefore, pendingBefore] = [this.level0Files, this.backlogFiles, this.#pendingBytes]
-    const elapsedMs = now - (this.#lastObservedAt ?? now)
+    const filesBefore = this.level0Files
+    const backlogBefore = this.backlogFiles
+    const pendingBefore = this.#rawPendingBytes - this.#ignoredBytes
+    const elapsedMs = now - this.#lastObservedAt
 
     this.#lastObservedAt = now
     this.level0Files = level0Files
-    this.#pendingBytes = pendingBytes
     this.#bytesSinceFlush += chargedBytes
+    const pendingBytes = this.#withoutDeletedRanges(pendingCompactionBytes, isDeletingRange)
 
     const addedFiles = level0Files - filesBefore
-    if (addedFiles < 0) this.#uncountedFiles = 0
-    else if (addedFiles > 0 && pendingBefore !== undefined) this.#onFilesAdded(addedFiles, pendingBytes - pendingBefore)
+    if (this.#phase === 'new') this.#phase = 'first-file'
+    else if (addedFiles < 0) this.#uncountedFiles = 0
+    else if (addedFiles > 0) this.#onFilesAdded(addedFiles, pendingBytes - pendingBefore)
     this.backlogFiles = this.#backlogOf(pendingBytes)
 
     const isBusy = isThrottled || backlogBefore >= this.#busyThresholdFiles
-    if (pendingBefore !== undefined && isBusy && this.#bytesPerFile > 0) {
+    if (isBusy && this.#bytesPerFile > 0) {
       this.#busyMs += elapsedMs
       this.#chargedBytes += chargedBytes
       this.#compactedBytes += chargedBytes - (this.backlogFiles - backlogBefore) * this.#bytesPerFile
@@ -154,8 +162,9 @@ export class CompactionEstimator {
   }
 
   #onFilesAdded(count: number, addedBytes: number): void {
-    if (this.#hasSeenFile) this.#bytesPerFile = movingAverage(this.#bytesPerFile, this.#bytesSinceFlush / count)
-    this.#hasSeenFile = true
+    if (this.#phase === 'measuring')
+      this.#bytesPerFile = movingAverage(this.#bytesPerFile, this.#bytesSinceFlush / count)
+    this.#phase = 'measuring'
     this.#bytesSinceFlush = 0
     this.#uncountedFiles += count
     if (addedBytes <= this.#compactionBytesPerFile / 4) return

@@ -107,10 +107,16 @@ export class FlowController implements WriteAdmission {
   readonly #metrics: ReturnType<typeof createFlowMetrics>
   readonly #actions: RecordedFlowAction[] = []
   #policy: FlowPolicy | undefined
+  /**
+   * Invariants: the limiter has the same rate, and limits that restrict nothing are the object `noLimits`, which `admit`
+   * recognizes by identity. Only `#apply` sets this field.
+   */
   #limits: FlowLimits = noLimits
+  /** Bytes charged before the last observation. */
   #writtenBytes = 0
-  /** Bytes of client writes charged to the rate limiter since the last observation. */
+  /** Bytes of client writes charged to the rate limiter since the last observation. Refunds can make it negative. */
   #chargedBytes = 0
+  /** True if a write has been delayed or rejected since the last observation. */
   #wasLimitReached = false
   #reportedAt: Instant
   #bytesSinceReport = 0
