@@ -1,4 +1,4 @@
-import { assert } from '@stratakv/core/internal'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 
 /** An entry's location occupies five 32-bit words. */
 const wordsPerEntry = 5
@@ -25,8 +25,11 @@ export interface BlockLocation {
  */
 export class EntryLocations {
   #words = new Uint32Array(0)
+  /** In entries. Invariant: 0 or a power of two, so that a mask wraps positions around. */
   #capacity = 0
+  /** Where position 0 is in the ring. */
   #head = 0
+  /** Invariant: at most `#capacity`. */
   #count = 0
 
   get count(): number {
@@ -131,6 +134,11 @@ export class EntryLocations {
   #resize(minCapacity: number): void {
     const capacity = Math.max(minEntryCapacity, minCapacity)
     if (capacity === this.#capacity) return
+    if (checksInvariants) {
+      assert((capacity & (capacity - 1)) === 0, 'the capacity must be a power of two')
+      assert(capacity >= this.#count, 'resizing must keep all entries')
+    }
+
     const words = new Uint32Array(capacity * wordsPerEntry)
     const headWords = this.#head * wordsPerEntry
     const firstWords = Math.min(this.#count, this.#capacity - this.#head) * wordsPerEntry

@@ -7,7 +7,7 @@ import {
   type RaftLogChange,
   type RegionId,
 } from '@stratakv/core'
-import { raftLogBatchTooLargeError } from '@stratakv/core/internal'
+import { assert, checksInvariants, raftLogBatchTooLargeError } from '@stratakv/core/internal'
 import { checkNotReserved } from './atomic-group.ts'
 import type { LogBatchWriter } from './format/batch-writer.ts'
 import { syncMarkerRegionId } from './format/sync-marker.ts'
@@ -76,16 +76,22 @@ interface PendingGroup {
  */
 export class WriteQueue {
   readonly #deps: WriteQueueDeps
+  /** Invariant: each of the two writers is here, or belongs to a group that is neither acknowledged nor requeued. */
   readonly #freeWriters: LogBatchWriter[]
   readonly #pipeline = new PipelinePolicy()
+  /** The writes that are in no group, in call order. */
   #waiting: Write[] = []
+  /** Invariant: the sum of the payloads in `#waiting`. */
   #waitingBytes = 0
   /** Number of writes at the front of `#waiting` that must be retried individually, because their group failed. */
   #individualRetryCount = 0
+  /** The group in steps 2 and 3. */
   #inFlight: PendingGroup | undefined
-  /** The group after the one in flight. */
+  /** The group in step 1. Invariant: outside `#assemble`, it has at least one write. */
   #next: PendingGroup | undefined
+  /** The write loop. It runs as long as any write is unsettled. */
   #running: Promise<void> | undefined
+  /** True while `#preassembleNextGroup` waits, so that only one call does. */
   #isWaitingForMoreWrites = false
   #shouldRotate = false
 
@@ -148,11 +154,23 @@ export class WriteQueue {
       if (written !== undefined) this.#acknowledge(written)
       if (this.#waiting.length > 0 && !this.#isWaitingForMoreWrites) void this.#preassembleNextGroup()
       written = (await writing) ? pending : undefined
+      if (checksInvariants) this.#assertInvariants(written)
     }
 
     this.#running = undefined
     // A write may have arrived after the last check.
     if (this.#waiting.length > 0) this.#running = this.#run()
+  }
+
+  /** Must be called while no group is in flight. `written` has not been acknowledged yet. */
+  #assertInvariants(written: PendingGroup | undefined): void {
+    const groupCount = Number(written !== undefined) + Number(this.#next !== undefined)
+    assert(this.#freeWriters.length + groupCount === 2, 'each batch writer must be free or belong to one group')
+    assert(this.#next?.group.writes.length !== 0, 'the next group must have a write')
+
+    const waitingBytes = this.#waiting.reduce((sum, { payloadBytes }) => sum + payloadBytes, 0)
+    assert(this.#waitingBytes === waitingBytes, 'the waiting bytes must match the waiting writes')
+    assert(this.#individualRetryCount <= this.#waiting.length, 'the writes to retry must be waiting')
   }
 
   /**
