@@ -1,4 +1,5 @@
 import type { Clock, Instant, LockWaitResult, Timer, Timestamp, WaitForEdge } from '@stratakv/core'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 import { type DeadlockDetection, edgeRefreshIntervalMs } from './deadlock-detector.ts'
 import { OldestFirstQueue, type QueueNode } from './oldest-first-queue.ts'
 import type { Deadlock } from './wait-for-graph.ts'
@@ -34,6 +35,13 @@ interface Waiter {
   timer?: Timer
 }
 
+/** `onReleased` and `onLocked` switch between these states. Each return to `locked` is a handover. */
+type KeyState =
+  /** The waiters wait for the holder. The key's timer, if it runs, registers the next batch of edges. */
+  | 'locked'
+  /** There is no holder, so no edge is registered and no waiter is added. The key's timer wakes all waiters. */
+  | 'released'
+
 /** The transactions that wait for one key, and their wait-for edges. */
 export class KeyWaiters {
   readonly key: Uint8Array
@@ -41,16 +49,16 @@ export class KeyWaiters {
   readonly #detector: DeadlockDetection
   /** By start timestamp, in arrival order. */
   readonly #waiters = new Map<Timestamp, Waiter>()
+  /** The same waiters, by age of their transactions. */
   readonly #queue = new OldestFirstQueue<Waiter>()
+  /** Invariant: a waiter is either here or in `#unregistered`. One that waits for its first lock is in neither. */
   readonly #registered = new Map<Waiter, WaitForEdge>()
   readonly #unregistered = new OldestFirstQueue<Waiter>()
   #handoverCount = 0
   /** The transaction that got the lock in the last handover. */
   #holderTs: Timestamp = 0n
   #lastRelease = timeoutResult
-  /** True from a release of the key until it is locked again. */
-  #isReleased = false
-  /** Wakes all waiters if the key is released. Otherwise it registers the next batch of edges. */
+  #state: KeyState = 'locked'
   #timer: Timer | undefined
 
   constructor(deps: { readonly clock: Clock; readonly detector: DeadlockDetection }, key: Uint8Array) {
@@ -72,6 +80,11 @@ export class KeyWaiters {
 
   /** The key must be locked, and the transaction must not be waiting for it. A deadlock may end the wait synchronously. */
   add(wait: KeyWait): void {
+    if (checksInvariants) {
+      assert(this.#state === 'locked', 'a transaction can wait only for a locked key')
+      assert(!this.#waiters.has(wait.edge.startTs), 'a transaction must have at most one wait for a key')
+    }
+
     const waiter: Waiter = { wait, handoverCount: this.#handoverCount }
     waiter.node = this.#queue.add(waiter, wait.edge.startTs)
     this.#waiters.set(wait.edge.startTs, waiter)
@@ -83,6 +96,8 @@ export class KeyWaiters {
   end(startTs: Timestamp, result: LockWaitResult): void {
     const waiter = this.#waiters.get(startTs)
     if (waiter === undefined) return
+    if (checksInvariants) this.#assertEdge(waiter)
+
     this.#waiters.delete(startTs)
     this.#queue.remove(waiter.node!)
     if (waiter.unregisteredNode !== undefined) this.#unregistered.remove(waiter.unregisteredNode)
@@ -100,9 +115,9 @@ export class KeyWaiters {
   onReleased(result: LockWaitResult, wakeUpDelayMs: number): void {
     this.#lastRelease = result
     this.end(this.#queue.oldest!.wait.edge.startTs, result)
-    if (this.#isReleased || this.isEmpty) return
+    if (this.#state === 'released' || this.isEmpty) return
 
-    this.#isReleased = true
+    this.#state = 'released'
     this.#timer?.cancel()
     this.#timer = this.#clock.after(wakeUpDelayMs, () => this.endAll(this.#lastRelease))
     for (const waiter of this.#registered.keys()) {
@@ -113,8 +128,8 @@ export class KeyWaiters {
 
   /** Makes the remaining waiters of a released key wait for its new holder. */
   onLocked(holderTs: Timestamp): void {
-    if (!this.#isReleased) return
-    this.#isReleased = false
+    if (this.#state === 'locked') return
+    this.#state = 'locked'
     this.#timer?.cancel()
     this.#holderTs = holderTs
     this.#handoverCount++
@@ -131,6 +146,12 @@ export class KeyWaiters {
     this.end(startTs, { type: 'deadlock', deadlockKeyHash, chain })
   }
 
+  #assertEdge(waiter: Waiter): void {
+    const isRegistered = this.#registered.has(waiter)
+    const edgeCount = Number(isRegistered) + Number(waiter.unregisteredNode !== undefined)
+    assert(edgeCount === (waiter.wait.isFirstLock ? 0 : 1), 'a waiter that holds locks must have exactly one edge')
+  }
+
   #edgeOf({ wait: { edge }, handoverCount }: Waiter): WaitForEdge {
     return handoverCount === this.#handoverCount ? edge : { ...edge, waitsForTs: this.#holderTs }
   }
@@ -141,7 +162,7 @@ export class KeyWaiters {
     const remainingMs = deadline - this.#clock.now()
     if (isFirstLock || remainingMs <= edgeRefreshIntervalMs) {
       waiter.timer = this.#clock.after(Math.max(0, remainingMs), () => {
-        const hasSeenRelease = this.#isReleased || waiter.handoverCount < this.#handoverCount
+        const hasSeenRelease = this.#state === 'released' || waiter.handoverCount < this.#handoverCount
         this.end(edge.startTs, hasSeenRelease ? this.#lastRelease : timeoutResult)
       })
       return
@@ -167,6 +188,7 @@ export class KeyWaiters {
   }
 
   #register(waiter: Waiter): void {
+    if (checksInvariants) assert(this.#state === 'locked', 'an edge must name the holder of the key')
     const edge = this.#edgeOf(waiter)
     this.#registered.set(waiter, edge)
     this.#detector.detect(edge)

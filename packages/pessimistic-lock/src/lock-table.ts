@@ -143,7 +143,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
   function onLeadershipLost({ id }: Region): void {
     const state = leaderRegions.get(id)
     if (state === undefined) return
-    state.isLeader = false
+    state.leadership = 'deposed'
     state.entries.clear()
     leaderRegions.delete(id)
   }
@@ -189,7 +189,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
     beforeHandover({ id }: Region, write: WriteBeforeHandover) {
       const state = leaderRegions.get(id)
       if (state === undefined) return
-      state.isHandingOver = true
+      state.leadership = 'handing-over'
       // All writes are proposed synchronously, so they are in the log of this term. A removal that starts later
       // follows them in the log.
       const writes = buildLockWrites(state.entries, maxWriteBytes).map(write)
@@ -198,7 +198,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
 
     onHandoverAborted({ id }: Region) {
       const state = leaderRegions.get(id)
-      if (state !== undefined) state.isHandingOver = false
+      if (state !== undefined) state.leadership = 'leading'
     },
   }
 

@@ -15,14 +15,23 @@ import type { LockEntry, LockMap } from './lock-map.ts'
 /** Puts all locks into a region's map, or none if they would exceed a memory limit. */
 export type AcquireLocks = (entries: LockMap, locks: readonly MemoryLockEntry[]) => 'acquired' | 'rejected'
 
+/** Transitions: `leading` <-> `handing-over`, and either -> `deposed`. A new term gets a new `LeaderRegion`. */
+type Leadership =
+  /** Locks can be read and acquired. */
+  | 'leading'
+  /** The locks have been proposed through Raft. They can be read, but a new one would be lost, so it is rejected. */
+  | 'handing-over'
+  /** The locks are dropped, and the region has left the lock table. Reads throw `StaleCommandError`. */
+  | 'deposed'
+
 /** The lock state of a region that this store leads, for one term. */
 export class LeaderRegion {
   readonly term: Term
   readonly entries: LockMap
   readonly acquire: AcquireLocks
-  isHandingOver = false
-  isLeader = true
+  leadership: Leadership = 'leading'
   #region: Region
+  /** Invariant: it has the epoch version of `#region`. */
   #locks: MemoryLocks
 
   constructor(region: Region, term: Term, entries: LockMap, acquire: AcquireLocks) {
@@ -79,8 +88,8 @@ class RegionLocks implements MemoryLocks {
   }
 
   acquire(locks: readonly MemoryLockEntry[]): 'acquired' | 'rejected' {
-    const { isLeader, isHandingOver, entries } = this.#leaderRegion
-    return isLeader && !isHandingOver && this.#isCurrent ? this.#leaderRegion.acquire(entries, locks) : 'rejected'
+    const { leadership, entries } = this.#leaderRegion
+    return leadership === 'leading' && this.#isCurrent ? this.#leaderRegion.acquire(entries, locks) : 'rejected'
   }
 
   beginRemoval(keys: readonly Uint8Array[]): LockRemoval | undefined {
@@ -101,7 +110,7 @@ class RegionLocks implements MemoryLocks {
   }
 
   #entries(): LockMap {
-    if (!this.#leaderRegion.isLeader) throw new StaleCommandError()
+    if (this.#leaderRegion.leadership === 'deposed') throw new StaleCommandError()
     if (!this.#isCurrent)
       throw new EpochNotMatchError(this.#callerRegion.id, this.#callerRegion.epoch, [this.#leaderRegion.region])
     return this.#leaderRegion.entries
