@@ -1,4 +1,5 @@
 import type { Instant, RegionEpoch, RegionId, RegionOperator, StoreId } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { type OperatorMove, operatorBrief, operatorMoves } from './operator-brief.ts'
 import type { OperatorKind, OperatorPlan } from './operator-plan.ts'
 import {
@@ -36,6 +37,15 @@ export interface OperatorRecord {
   readonly finishedAt: Instant | undefined
 }
 
+/** An operator starts as `running`, and finishes exactly once. */
+type Lifecycle =
+  | { readonly status: 'running'; readonly failureReason: ''; readonly finishedAt: undefined }
+  | {
+      readonly status: Exclude<OperatorStatus, 'running'>
+      readonly failureReason: string
+      readonly finishedAt: Instant
+    }
+
 /** Resend intervals of unfinished steps. Fast steps, which move no data, are resent sooner. */
 const fastStepResendMs = 2000
 const slowStepResendMs = 5000
@@ -53,12 +63,12 @@ export class Operator {
   /** The other operator of a merge. If one of the two fails, so does the other. */
   partner: Operator | undefined
   #state: RegionState
+  /** Heartbeats have shown all steps before this one to be finished. It never decreases. */
   #stepIndex = 0
   #stepStartedAt: Instant
+  /** When the current step was last sent, if it has been. */
   #sentAt: Instant | undefined
-  #status: OperatorStatus = 'running'
-  #failureReason = ''
-  #finishedAt: Instant | undefined
+  #lifecycle: Lifecycle = { status: 'running', failureReason: '', finishedAt: undefined }
 
   constructor(plan: OperatorPlan, steps: readonly OperatorStep[], now: Instant, unixMs: number) {
     this.plan = plan
@@ -75,20 +85,20 @@ export class Operator {
   }
 
   get status(): OperatorStatus {
-    return this.#status
+    return this.#lifecycle.status
   }
 
   get failureReason(): string {
-    return this.#failureReason
+    return this.#lifecycle.failureReason
   }
 
   get finishedAt(): Instant | undefined {
-    return this.#finishedAt
+    return this.#lifecycle.finishedAt
   }
 
   /** Total duration; 0 while the operator is running. */
   get durationMs(): number {
-    return (this.#finishedAt ?? this.startedAt) - this.startedAt
+    return (this.#lifecycle.finishedAt ?? this.startedAt) - this.startedAt
   }
 
   /** The current step; `undefined` when all are done. */
@@ -102,7 +112,7 @@ export class Operator {
   }
 
   get isRunning(): boolean {
-    return this.#status === 'running'
+    return this.#lifecycle.status === 'running'
   }
 
   /**
@@ -169,9 +179,8 @@ export class Operator {
   }
 
   finish(status: Exclude<OperatorStatus, 'running'>, failureReason: string, now: Instant): void {
-    this.#status = status
-    this.#failureReason = failureReason
-    this.#finishedAt = now
+    assert(this.isRunning, 'an operator must finish only once')
+    this.#lifecycle = { status, failureReason, finishedAt: now }
   }
 
   /** Returns the stores that have yet to gain a peer, and those that have yet to lose one. */
@@ -199,15 +208,15 @@ export class Operator {
       brief: operatorBrief(this.plan),
       moves: operatorMoves(this.plan),
       kind: this.plan.kind,
-      status: this.#status,
-      failureReason: this.#failureReason,
+      status: this.#lifecycle.status,
+      failureReason: this.#lifecycle.failureReason,
       epoch: this.plan.state.region.epoch,
       sizeMiB: this.sizeMiB,
       steps: this.steps.map((step) => formatStep(step, this.regionId)),
       stepIndex: this.#stepIndex,
       startedAt: this.startedAt,
       startedUnixMs: this.startedUnixMs,
-      finishedAt: this.#finishedAt,
+      finishedAt: this.#lifecycle.finishedAt,
     }
   }
 

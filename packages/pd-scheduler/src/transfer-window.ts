@@ -49,27 +49,36 @@ interface StoreHistory {
 }
 
 /**
+ * As in TCP, a round of fast transfers doubles the window in `slow-start`, and adds one to it in `congestion-avoidance`.
+ * The first slow round ends `slow-start` for good.
+ */
+type Phase = 'slow-start' | 'congestion-avoidance'
+
+/**
  * Congestion control for leader transfers: decides how many concurrent transfers one store may take part in. No fixed
  * limit suits all clusters, so the limit adapts like TCP's congestion window, using two signals. Transfer duration
  * reveals overload within milliseconds. The latency that stores report every ten seconds reveals the impact on clients.
  * Either signal shrinks the window quickly, and the window then grows back slowly.
  */
 export class TransferWindow {
-  /** The window allowed by transfer durations. */
+  /** The window allowed by transfer durations. Invariant: both limits are between `minWindow` and `maxWindow`. */
   #durationLimit = initialWindow
   /** The window allowed by the latency metrics that stores report. */
   #latencyLimit = maxWindow
-  #isSlowStart = true
+  #phase: Phase = 'slow-start'
+  /** The baseline with which durations are compared. */
   #minDurationMs = Number.POSITIVE_INFINITY
   #finishedCount = 0
   /**
    * Number of transfers finished in the current round. A round ends when as many transfers have finished as the window
    * allows at once. Congestion is evaluated per round, because a single transfer can be slow for many reasons.
+   * It is negative after the window has shrunk.
    */
   #finishedInRound = 0
   /** The shortest duration in the current round. */
   #roundMinDurationMs = Number.POSITIVE_INFINITY
   readonly #stores = new Map<StoreId, StoreHistory>()
+  /** Invariant: each of them is in `#stores`. */
   readonly #slowStores = new Map<StoreId, SlowStore>()
 
   /** The current limit on concurrent transfers per store. */
@@ -89,8 +98,9 @@ export class TransferWindow {
     const isSlow = (ms: number) => ms > this.#minDurationMs * 2 + transferSlackMs
     // The minimum drifts up slowly, because the network or the load may have changed permanently.
     this.#minDurationMs = Math.min(durationMs, this.#minDurationMs * 1.0001)
-    if (!isSlow(durationMs))
-      this.#durationLimit = Math.min(maxWindow, this.#durationLimit + (this.#isSlowStart ? 1 : 1 / this.#durationLimit))
+    const growth = this.#phase === 'slow-start' ? 1 : 1 / this.#durationLimit
+    if (!isSlow(durationMs)) this.#durationLimit = Math.min(maxWindow, this.#durationLimit + growth)
+
     this.#roundMinDurationMs = Math.min(this.#roundMinDurationMs, durationMs)
     if (++this.#finishedInRound < this.#durationLimit) return
     if (isSlow(this.#roundMinDurationMs)) this.#shrinkWindow()
@@ -100,7 +110,7 @@ export class TransferWindow {
 
   /** Shrinks the window. Called when even the fastest transfer of a round was slow. */
   #shrinkWindow(): void {
-    this.#isSlowStart = false
+    this.#phase = 'congestion-avoidance'
     // If transfers are slow even at the minimum window, concurrency is not the cause: the stores are busy with other
     // work. Adopt this round's shortest duration as the new baseline.
     if (this.#durationLimit <= minWindow) this.#minDurationMs = this.#roundMinDurationMs
