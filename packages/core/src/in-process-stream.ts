@@ -1,3 +1,4 @@
+import { assert } from './assert.ts'
 import type { Clock, Timer } from './clock.ts'
 import { errorMessage } from './errors.ts'
 import type { RpcCallOptions, RpcCallStream } from './rpc.ts'
@@ -70,6 +71,14 @@ interface MessageCounter {
   messageCount: number
 }
 
+/** A pipe moves only forward through these states, and may skip `ending`. */
+type PipeState =
+  | 'open'
+  /** Writes are ignored. The reader still receives the queued messages, and then the end. */
+  | 'ending'
+  /** The queue is empty, and no further callbacks are invoked. */
+  | 'closed'
+
 /**
  * One direction of a stream. Messages are delivered in microtasks, so that neither side's code runs inside the other's
  * `write`.
@@ -83,10 +92,10 @@ class Pipe<T> {
   #receive: ((message: T) => void) | undefined
   #notifyEnd: (() => void) | undefined
   #notifyDrain: (() => void) | undefined
-  #isEnded = false
-  #isDestroyed = false
+  #state: PipeState = 'open'
   #isPaused = false
   #isScheduled = false
+  /** True from a `write` that returned false until the queue is empty. */
   #needsDrain = false
   #yieldTimer: Timer | undefined
   readonly #counter: MessageCounter
@@ -99,7 +108,7 @@ class Pipe<T> {
   }
 
   write(message: T): boolean {
-    if (this.#isEnded || this.#isDestroyed) return true
+    if (this.#state !== 'open') return true
     if (this.#queue.length >= maxQueuedMessages) {
       this.#onOverflow()
       return true
@@ -113,13 +122,13 @@ class Pipe<T> {
 
   /** Marks the end of the stream. The reader is notified after it has received all queued messages. */
   end(): void {
-    this.#isEnded = true
+    if (this.#state === 'open') this.#state = 'ending'
     this.#schedule()
   }
 
   /** Discards all queued messages. No further callbacks are invoked. */
   destroy(): void {
-    this.#isDestroyed = true
+    this.#state = 'closed'
     this.#queue = []
     this.#yieldTimer?.cancel()
   }
@@ -148,7 +157,7 @@ class Pipe<T> {
   }
 
   #schedule(): void {
-    if (this.#isScheduled || this.#isDestroyed || this.#isPaused) return
+    if (this.#isScheduled || this.#state === 'closed' || this.#isPaused) return
     this.#isScheduled = true
     queueMicrotask(this.#run)
   }
@@ -171,7 +180,7 @@ class Pipe<T> {
         deliveredCount < this.#queue.length &&
         this.#receive !== undefined &&
         !this.#isPaused &&
-        !this.#isDestroyed
+        this.#state !== 'closed'
       ) {
         if (++this.#counter.messageCount % messagesPerYield === 0) {
           this.#isScheduled = true
@@ -185,15 +194,15 @@ class Pipe<T> {
       else if (deliveredCount > 0) this.#queue.splice(0, deliveredCount)
     }
 
-    if (this.#isDestroyed || this.#queue.length > 0) return
+    if (this.#state === 'closed' || this.#queue.length > 0) return
     if (this.#needsDrain) {
       this.#needsDrain = false
       this.#notifyDrain?.()
     }
 
     // The queue is empty, so the reader has received all messages and can be notified of the end.
-    if (this.#isEnded && !this.#isPaused && this.#queue.length === 0 && this.#notifyEnd !== undefined) {
-      this.#isDestroyed = true
+    if (this.#state === 'ending' && !this.#isPaused && this.#queue.length === 0 && this.#notifyEnd !== undefined) {
+      this.#state = 'closed'
       this.#notifyEnd()
     }
   }
@@ -206,6 +215,15 @@ export interface StreamHost {
   onEnded(call: InProcessStream): void
 }
 
+/** A call moves only forward through these states. `terminate` may skip `draining`. */
+type CallState =
+  | 'open'
+  /** The handler has ended the call. The messages that it wrote earlier are still being delivered. */
+  | 'draining'
+  /** The status is final, and both pipes are closed. The caller has yet to be notified. */
+  | 'finished'
+  | 'notified'
+
 /** The caller's side of an in-process streaming call. The handler's side is a {@link ServerStream}. */
 export class InProcessStream implements RpcCallStream<unknown, unknown> {
   readonly #host: StreamHost
@@ -216,14 +234,7 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
   #timer: Timer | undefined
   #notifyEnd: ((error: RpcStatusError | undefined) => void) | undefined
   #status: RpcStatusError | undefined
-  /**
-   * True once the handler has ended the call, or has been notified that the call was terminated. After that, only
-   * messages that the handler wrote earlier can still reach the caller.
-   */
-  #isHandlerDone = false
-  /** True once the call's status is final. The caller has been notified, or is about to be. */
-  #isFinished = false
-  #isEndNotified = false
+  #state: CallState = 'open'
 
   constructor(host: StreamHost, options: RpcCallOptions | undefined) {
     this.#host = host
@@ -242,25 +253,25 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
     this.#responses = new Pipe(host.clock, counter, onOverflow, (error) => {
       throw error
     })
-    this.#responses.onEnd(() => this.#finish(this.#status))
+    this.#responses.onEnd(() => this.#finish())
 
     this.#signal = options?.signal
     if (this.#signal?.aborted) this.terminate(cancelledByCaller(this.#signal.reason))
     this.#signal?.addEventListener('abort', this.#onAbort)
     const timeoutMs = options?.timeoutMs
     if (timeoutMs !== undefined && timeoutMs <= 0) this.terminate(deadlineExceeded(timeoutMs))
-    else if (timeoutMs !== undefined && !this.#isFinished) {
+    else if (timeoutMs !== undefined && !this.isFinished) {
       this.#timer = host.clock.after(timeoutMs, () => this.terminate(deadlineExceeded(timeoutMs)))
     }
   }
 
   get isFinished(): boolean {
-    return this.#isFinished
+    return this.#state === 'finished' || this.#state === 'notified'
   }
 
   /** Runs the handler, passing it the server side of the stream. */
   run(binding: MethodBinding & { style: 'stream' }, options: RpcCallOptions | undefined): void {
-    if (this.#isFinished) return
+    if (this.isFinished) return
     const stream = new ServerStream(this, this.#requests, this.#responses, this.#handlerSignal, options)
     const hasSingleResponse = binding.method.kind === 'client-stream'
     try {
@@ -284,7 +295,7 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
 
   onEnd(notify: (error: RpcStatusError | undefined) => void): void {
     this.#notifyEnd = notify
-    if (this.#isFinished) queueMicrotask(this.#emitEnd)
+    if (this.isFinished) queueMicrotask(this.#emitEnd)
   }
 
   pause(): void {
@@ -305,16 +316,14 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
 
   /** Terminates the call on behalf of the caller, or because one side was closed. In-flight messages are lost. */
   terminate(error: RpcStatusError): void {
-    if (this.#isFinished) return
-    this.#isFinished = true
+    if (this.isFinished) return
+    const isHandlerRunning = this.#state === 'open'
+    this.#state = 'finished'
     this.#status = error
     this.#responses.destroy()
     this.#requests.destroy()
     this.#cleanUp()
-    if (!this.#isHandlerDone) {
-      this.#isHandlerDone = true
-      this.#handlerSignal.abort()
-    }
+    if (isHandlerRunning) this.#handlerSignal.abort()
     queueMicrotask(this.#emitEnd)
   }
 
@@ -322,29 +331,28 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
    * Ends the call on behalf of the handler. The caller is notified after it has received all messages written earlier.
    */
   endFromHandler(): void {
-    if (this.#isHandlerDone) return
-    this.#isHandlerDone = true
+    if (this.#state !== 'open') return
+    this.#state = 'draining'
     this.#requests.destroy()
     this.#responses.end()
   }
 
   failFromHandler(error: RpcStatusError): void {
-    if (this.#isHandlerDone) return
+    if (this.#state !== 'open') return
     this.#status = error
     this.endFromHandler()
   }
 
-  #finish(error: RpcStatusError | undefined): void {
-    if (this.#isFinished) return
-    this.#isFinished = true
-    this.#status = error
+  #finish(): void {
+    assert(this.#state === 'draining', 'only the handler can end the responses of a call')
+    this.#state = 'finished'
     this.#cleanUp()
     this.#emitEnd()
   }
 
   readonly #emitEnd = (): void => {
-    if (this.#isEndNotified || this.#notifyEnd === undefined) return
-    this.#isEndNotified = true
+    if (this.#state !== 'finished' || this.#notifyEnd === undefined) return
+    this.#state = 'notified'
     this.#notifyEnd(this.#status)
   }
 

@@ -49,6 +49,25 @@ describe('in-process rpc', () => {
     clock.assertIdle()
   })
 
+  it('reports no half-close to the handler of a call that was cancelled on drain', async () => {
+    const events: string[] = []
+    const { rpc } = setUp(
+      streaming(chat, (stream) => {
+        stream.onMessage(() => {})
+        stream.onHalfClose(() => events.push('half-close'))
+        stream.signal.addEventListener('abort', () => events.push('abort'))
+      }),
+    )
+
+    const call = rpc.stream(address, chat)
+    call.onDrain(() => call.cancel())
+    for (let count = 0; count < 100; count++) call.write({})
+    call.halfClose()
+    await flushPromises()
+
+    expect(events).toEqual(['abort'])
+  })
+
   it('throws synchronous failures, with the error of the handler as the cause', () => {
     const bug = new TypeError('boom')
     const { rpc } = setUp(
