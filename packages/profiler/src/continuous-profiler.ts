@@ -183,7 +183,12 @@ class ProcessProfiler implements AdjustableProfiler {
    * Opened on first use and kept open, because on-demand captures share the sampler and it costs nothing while idle.
    */
   #cpu: Promise<CpuSampler> | undefined
+  /** Opened on first use, and closed when recording stops, because sampling slows down allocations. */
   #heap: Promise<HeapSampler> | undefined
+  /**
+   * `undefined` while the profiler is disabled, has failed to start, or is closed. Invariant: only the jobs of
+   * `#adjustQueue` change it, and `close` after the last of them, so each recording is stopped exactly once.
+   */
   #recording: Recording | undefined
   #cpuCaptureCount = 0
   #closing: Promise<void> | undefined

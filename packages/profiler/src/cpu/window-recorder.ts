@@ -1,4 +1,5 @@
 import type { Profiler } from 'node:inspector'
+import { assert } from '@stratakv/core/internal'
 import type { Profile } from 'pprof-format'
 import { ProfileBuilder, type ProfileTimes } from '../stacks/profile-builder.ts'
 import { addCpuProfile, cpuSampleTypes } from './cpu-profile.ts'
@@ -11,9 +12,12 @@ import type { CpuRecording, CpuSampler } from './cpu-sampler.ts'
 export class WindowRecorder {
   readonly #sampler: CpuSampler
   readonly #frequencyHz: number
+  /** While `recording`, exactly one window is open between calls. `end` changes the state for good. */
+  #state: 'recording' | 'ended' = 'recording'
   #window: CpuRecording
   /** Finished windows that have not been merged yet. */
   #finishedWindows: Profiler.Profile[] = []
+  /** The windows that have been merged since the last `take` or `drop`. */
   #builder = new ProfileBuilder(cpuSampleTypes)
 
   constructor(sampler: CpuSampler, frequencyHz: number) {
@@ -27,6 +31,7 @@ export class WindowRecorder {
    * later. Both methods block the thread, so calling them separately lets other work run in between.
    */
   rotate(): void {
+    assert(this.#state === 'recording', 'an ended recorder must not start a window, which nothing would stop')
     const window = this.#window
     // Start the new window first; otherwise the sampler would restart, which is slow.
     this.#window = this.#sampler.begin()
@@ -56,8 +61,10 @@ export class WindowRecorder {
     this.#builder = new ProfileBuilder(cpuSampleTypes)
   }
 
-  /** Stops the current window. Only `take` may be called afterwards. */
+  /** Stops the current window. Only `take` and `drop` may be called afterwards. */
   end(): void {
+    assert(this.#state === 'recording', 'a recorder must end only once')
+    this.#state = 'ended'
     this.#finishedWindows.push(this.#window.end())
   }
 }
