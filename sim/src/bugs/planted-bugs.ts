@@ -31,7 +31,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raftstore/src/store/apply-loop.ts',
     find: 'const count = this.#stagedCount\n    this.flush()',
     replacement: 'this.flush(); const count = this.#stagedCount',
-    extraChanges: [{ find: 'assert(this.#isRunning,', replacement: 'assert(true,' }],
+    extraChanges: [{ find: "assert(this.#state !== 'idle',", replacement: 'assert(true,' }],
   },
   {
     name: 'deleted-range-hides-lock',

@@ -1,5 +1,5 @@
 import { isPromise, type LogIndex, type MaybePromise, type Term } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 import type { ConfState, Entry, HardState, RaftStorage, Snapshot } from '@stratakv/raft'
 import {
   limitEntries,
@@ -73,10 +73,13 @@ export class PeerStorage implements RaftStorage {
   readonly #deps: PeerStorageDeps
   readonly #initial: { readonly hardState: HardState; readonly confState: ConfState }
   #terms: TermRuns
+  /** The index of the last compacted entry. */
   #truncated: LogIndex
   /** The entries `[cacheFirstIndex, lastIndex]`. */
   #cache: Entry[]
+  /** Invariant: `truncated < cacheFirstIndex <= lastIndex + 1`. */
   #cacheFirstIndex: LogIndex
+  /** The sum of the payloads in `#cache`. */
   #cacheBytes = 0
   #lastIndex: LogIndex
   /** For each index in `[truncated, lastIndex]`, the payload bytes of all entries up to it, from an arbitrary origin. */
@@ -182,6 +185,7 @@ export class PeerStorage implements RaftStorage {
       this.#offsets.push(this.#offsets.at(-1)! + entry.data.length)
       this.#lastIndex = entry.index
     }
+    if (checksInvariants) this.#assertInvariants()
   }
 
   /** Drops the entries up to and including `position`. */
@@ -193,6 +197,7 @@ export class PeerStorage implements RaftStorage {
     this.#truncated = index
     this.evictTo(index)
     if ((this.#fetched.at(-1)?.index ?? 0) <= index) this.#fetched = []
+    if (checksInvariants) this.#assertInvariants()
   }
 
   /** Empties the log after a snapshot at `position`. The log then starts after that position. */
@@ -215,16 +220,23 @@ export class PeerStorage implements RaftStorage {
     this.#cacheFirstIndex += count
   }
 
+  #assertInvariants(): void {
+    assert(this.#cacheFirstIndex > this.#truncated, 'the entry cache must hold no compacted entry')
+    assert(this.#cacheFirstIndex + this.#cache.length === this.#lastIndex + 1, 'the entry cache must end with the log')
+    assert(
+      this.#cacheBytes === this.bytesBetween(this.#cacheFirstIndex - 1, this.#lastIndex),
+      'the size of the entry cache must match its entries',
+    )
+    assert(this.#offsets.length === this.#lastIndex - this.#truncated + 1, 'each entry must have an offset')
+  }
+
   #truncateFrom(index: LogIndex): void {
     if (index > this.#lastIndex) return
     this.#fetched = []
     if (index < this.#cacheFirstIndex) {
       // Reaching this branch indicates a bug: only applied entries are evicted, and Raft replaces only uncommitted
       // ones. If the cache is empty, it restarts at `index`. Otherwise the assertion fails.
-      assert(
-        this.#cache.length === 0 || index >= this.#cacheFirstIndex,
-        'cannot replace entries that were evicted from the entry cache',
-      )
+      assert(this.#cache.length === 0, 'cannot replace entries that were evicted from the entry cache')
       this.#cacheFirstIndex = index
     }
     for (const { data } of this.#cache.splice(index - this.#cacheFirstIndex)) this.#cacheBytes -= data.length

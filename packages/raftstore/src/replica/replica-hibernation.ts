@@ -1,5 +1,5 @@
 import type { Clock, DownPeer, Instant, LogIndex, Peer, PeerId } from '@stratakv/core'
-import { formsQuorum } from '@stratakv/core/internal'
+import { assert, checksInvariants, formsQuorum } from '@stratakv/core/internal'
 import type { AsyncReadyNode } from '@stratakv/raft'
 import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
 import type { ApplyState } from '../region-state.ts'
@@ -50,6 +50,13 @@ export function canFollowerHibernate(context: FollowerIdleState): boolean {
 /** Leaves a whole tick for the responses to the heartbeats that a leader sends when it wakes up. */
 const briefIdleTicks = 2
 
+/** A leader goes through these phases in order, and a follower skips `requesting`. Activity returns both to `awake`. */
+type HibernatePhase =
+  | 'awake'
+  /** The leader's hibernate request is pending. Any other message from it wakes up the receivers, and cancels the request. */
+  | 'requesting'
+  | 'hibernating'
+
 /**
  * The hibernation state machine of a replica. A hibernating replica ignores ticks, so it sends no messages and starts
  * no election. Requests and messages wake it up.
@@ -65,12 +72,8 @@ export class HibernateState {
   /** Number of further idle ticks after which a leader sends hibernate requests. */
   #ticksUntilRequest: number
   #hibernatedTicks = 0
-  #isHibernating = false
-  /**
-   * True while a leader's hibernate request is pending. Any other message from the leader cancels the request, because
-   * it wakes up the receivers.
-   */
-  #isRequestPending = false
+  #phase: HibernatePhase = 'awake'
+  /** The peers that have agreed to the latest request. It is read only while `requesting`. */
   readonly #agreedPeers = new Set<PeerId>()
 
   constructor(options: HibernationOptions, electionTicks: number) {
@@ -79,7 +82,7 @@ export class HibernateState {
   }
 
   get isHibernating(): boolean {
-    return this.#isHibernating
+    return this.#phase === 'hibernating'
   }
 
   /** Duration of the current or last hibernation, in ticks. */
@@ -105,12 +108,13 @@ export class HibernateState {
    * receiver.
    */
   tickIdle(isSending: boolean, canRequest: () => boolean): boolean {
+    if (checksInvariants) assert(!this.isHibernating, 'a hibernating leader must ignore ticks')
     if (!this.#options.isEnabled) return false
     if (--this.#ticksUntilRequest > 0 || isSending) return false
     this.#ticksUntilRequest = this.#electionTicks
     this.#agreedPeers.clear()
-    this.#isRequestPending = canRequest()
-    return this.#isRequestPending
+    this.#phase = canRequest() ? 'requesting' : 'awake'
+    return this.#phase === 'requesting'
   }
 
   /**
@@ -118,7 +122,7 @@ export class HibernateState {
    * hibernated anyway, those peers would time out and elect another leader.
    */
   onHeartbeatSent(): void {
-    this.#isRequestPending = false
+    if (this.#phase === 'requesting') this.#phase = 'awake'
   }
 
   /**
@@ -126,15 +130,14 @@ export class HibernateState {
    * pending.
    */
   onHibernateResponse(peerId: PeerId, others: readonly PeerId[]): boolean {
-    if (!this.#isRequestPending) return false
+    if (this.#phase !== 'requesting') return false
     this.#agreedPeers.add(peerId)
     return others.every((id) => this.#agreedPeers.has(id))
   }
 
   hibernate(): void {
-    this.#isHibernating = true
+    this.#phase = 'hibernating'
     this.#hibernatedTicks = 0
-    this.#isRequestPending = false
   }
 
   /**
@@ -144,11 +147,10 @@ export class HibernateState {
    * the stale-state check, GC's lock scan and a backup each touch every region once.
    */
   onActivity(): boolean {
-    const wasHibernating = this.#isHibernating
+    const wasHibernating = this.#phase === 'hibernating'
     const isBrief = wasHibernating && this.#hibernatedTicks >= this.#electionTicks
-    this.#isHibernating = false
+    this.#phase = 'awake'
     this.#ticksUntilRequest = isBrief ? briefIdleTicks : this.#electionTicks
-    this.#isRequestPending = false
     return wasHibernating
   }
 }

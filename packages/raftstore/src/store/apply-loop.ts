@@ -1,5 +1,5 @@
 import type { Clock, Instant, KeyChange, KvEngine, RegionId, Timer } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 import type { ConfChangeCodec, Entry } from '@stratakv/raft'
 import {
   type AppliedEntry,
@@ -112,6 +112,15 @@ export interface ApplyLoopOptions {
   readonly maxBatchBytes: number
 }
 
+/** Transitions: `idle` <-> `writing`, and either -> `failed`. */
+type LoopState =
+  /** No batch is in flight. Staged entries wait for `flush`. */
+  | 'idle'
+  /** Batches are being written, until all submitted tasks are in the engine. */
+  | 'writing'
+  /** The waiting tasks are dropped, and new ones are ignored. A batch in flight may still complete. */
+  | 'failed'
+
 /**
  * Applies the committed entries of all regions, in two steps:
  *
@@ -150,19 +159,23 @@ export class ApplyLoop {
   /** The tasks of the batch that is being written to the engine. */
   #inFlight: readonly StagedTask[] = []
   #inFlightSince: Instant = 0
+  /** The paused replicas. Invariant: none of them is in `#queues`, so no entry overtakes a deletion. */
   readonly #deletions = new Map<ApplyDelegate, BackgroundDeletion>()
   /** Staged entries whose mutations have already run in the background. */
   readonly #completedDeletions = new WeakSet<AppliedEntry>()
   #addedCount = 0
   #stagedBytes = 0
-  #isFailed = false
-  /** Cumulative numbers of tasks that have been staged, submitted by `flush`, and written to the engine. */
+  #state: LoopState = 'idle'
+  /**
+   * Cumulative numbers of tasks that have been staged, submitted by `flush`, and written to the engine. Invariant: until
+   * the loop fails, each task that was staged is in `#staged`, in `#inFlight`, or written. A batch also takes tasks
+   * that were not submitted, so `#appliedCount` may exceed `#submittedCount`.
+   */
   #stagedCount = 0
   #submittedCount = 0
   #appliedCount = 0
   /** True if a caller is waiting for a staged entry to reach the engine. */
   #isUrgent = false
-  #isRunning = false
   #currentBatch: Promise<void> = Promise.resolve()
 
   constructor(deps: ApplyLoopDeps, { maxBatchBytes }: ApplyLoopOptions) {
@@ -188,7 +201,7 @@ export class ApplyLoop {
    * are paced. They are written to the engine after the next `flush`.
    */
   add({ target, entries, isPaced }: ApplyTask): void {
-    if (this.#isFailed) return
+    if (this.#state === 'failed') return
     const task = { target, entries, isPaced, sequence: ++this.#addedCount, addedAt: this.#clock.now() }
     const waiting = this.#queues.get(target) ?? this.#deletions.get(target)?.tasks
     if (waiting !== undefined) {
@@ -242,8 +255,8 @@ export class ApplyLoop {
   flush(): void {
     if (!this.hasUnflushedEntries) return
     this.#submittedCount = this.#stagedCount
-    if (this.#isRunning) return
-    this.#isRunning = true
+    if (this.#state !== 'idle') return
+    this.#state = 'writing'
     void this.#run()
   }
 
@@ -259,7 +272,7 @@ export class ApplyLoop {
     for (const task of waiting.flat()) if (isAwaited(task)) task.isPaced = false
     this.#stage()
 
-    while (!this.#isFailed) {
+    while (this.#state !== 'failed') {
       if ([this.#inFlight, this.#staged, ...this.#queues.values()].some((tasks) => tasks.some(isAwaited))) {
         this.flush()
         await this.#waitForCurrentBatch()
@@ -278,7 +291,7 @@ export class ApplyLoop {
     // started for those tasks, so waiting for them would busy-loop.
     const count = this.#stagedCount
     this.flush()
-    while (this.#appliedCount < count && !this.#isFailed) await this.#waitForCurrentBatch()
+    while (this.#appliedCount < count && this.#state !== 'failed') await this.#waitForCurrentBatch()
   }
 
   /**
@@ -286,7 +299,7 @@ export class ApplyLoop {
    * caller's `while` loop would spin and starve the event loop.
    */
   #waitForCurrentBatch(): Promise<void> {
-    assert(this.#isRunning, 'a batch must be in flight while a caller waits for the apply loop')
+    assert(this.#state !== 'idle', 'a batch must be in flight while a caller waits for the apply loop')
     return this.#currentBatch.catch(() => {})
   }
 
@@ -299,13 +312,13 @@ export class ApplyLoop {
     } catch (error) {
       this.#fail(error as Error)
     } finally {
-      this.#isRunning = false
+      if (this.#state === 'writing') this.#state = 'idle'
     }
   }
 
   #fail(error: Error): void {
-    if (this.#isFailed) return
-    this.#isFailed = true
+    if (this.#state === 'failed') return
+    this.#state = 'failed'
     this.#queues.clear()
     this.#pacingTimer?.cancel()
     this.#staged = []
@@ -407,7 +420,7 @@ export class ApplyLoop {
   async #runDeletion({ target, ranges, tasks }: BackgroundDeletion): Promise<void> {
     try {
       await Promise.all(ranges.map((range) => this.#deleteRange(target, range)))
-      if (this.#isFailed) return
+      if (this.#state === 'failed') return
       this.#deletions.delete(target)
       const addedAt = this.#clock.now()
       this.#queues.set(
@@ -441,6 +454,7 @@ export class ApplyLoop {
     const batch = this.#takeBatch()
     this.#inFlight = batch
     this.#inFlightSince = this.#clock.now()
+    if (checksInvariants) this.#assertInvariants()
 
     const applied = batch.filter(({ deletion }) => deletion === undefined)
     const lastTaskByTarget = new Map(applied.map((task) => [task.target, task]))
@@ -472,6 +486,15 @@ export class ApplyLoop {
       this.#pacer.onApplied(bytes)
       this.#reportDeletes(staged)
       target.onApplied(staged)
+    }
+  }
+
+  #assertInvariants(): void {
+    const unwrittenCount = this.#staged.length + this.#inFlight.length
+    assert(this.#appliedCount + unwrittenCount === this.#stagedCount, 'each staged task must be written exactly once')
+    for (const [target, tasks] of this.#queues) {
+      assert(tasks.length > 0, 'a queued replica must have a task')
+      assert(!this.#deletions.has(target), 'a replica must not be queued during its range deletion')
     }
   }
 
