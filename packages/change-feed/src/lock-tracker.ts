@@ -1,5 +1,5 @@
 import type { Modify, Region, Timestamp } from '@stratakv/core'
-import type { ByteQuota } from '@stratakv/core/internal'
+import { assert, type ByteQuota, checksInvariants } from '@stratakv/core/internal'
 import { decodeLock, MvccCorruptionError } from '@stratakv/mvcc'
 
 /** Memory overhead in V8 of a map entry with a short string key and a bigint value, excluding the characters. */
@@ -21,6 +21,12 @@ export function dataLockStartTs(record: Uint8Array): Timestamp | undefined {
 }
 
 /**
+ * A tracker that has left `tracking` never returns to it: it holds no memory, and ignores changes. If it is
+ * `invalidated`, its region needs a new tracker.
+ */
+type TrackerState = 'tracking' | 'invalidated' | 'closed'
+
+/**
  * Tracks the put and delete locks of one region with their start timestamps (TiKV's `Resolver`). The tracker is
  * populated by a scan of the lock column family. It is complete once that scan has finished, provided that `onWrite`
  * has been called for every write since the scan started.
@@ -30,11 +36,11 @@ export class LockTracker {
   readonly #startTsByKey = new Map<string, Timestamp>()
   /** Keys written since the scan started, for which the scan's result is stale. `undefined` when no scan is running. */
   #writtenDuringScan: Set<string> | undefined = new Set()
+  /** Invariant: the quota for each key in `#startTsByKey`, and for each in `#writtenDuringScan`. */
   #reservedBytes = 0
   /** Cached minimum; `undefined` if it must be recomputed. */
   #minStartTs: Timestamp | undefined
-  #isInvalidated = false
-  #isClosed = false
+  #state: TrackerState = 'tracking'
 
   /** @param quota the memory quota shared by the lock trackers of all regions */
   constructor(quota: ByteQuota) {
@@ -43,11 +49,11 @@ export class LockTracker {
 
   /** True when the locks did not fit into the quota, or could not be read. The region has to be scanned again later. */
   get isInvalidated(): boolean {
-    return this.#isInvalidated
+    return this.#state === 'invalidated'
   }
 
   get isComplete(): boolean {
-    return this.#writtenDuringScan === undefined && !this.#isClosed
+    return this.#writtenDuringScan === undefined && this.#state === 'tracking'
   }
 
   get count(): number {
@@ -75,7 +81,7 @@ export class LockTracker {
    */
   onWrite(changes: readonly Modify[]): boolean {
     for (const change of changes) {
-      if (change.cf !== 'lock' || this.#isClosed) continue
+      if (change.cf !== 'lock' || this.#state !== 'tracking') continue
       if (change.type === 'delete-range') return false
       const mapKey = toMapKey(change.key)
       if (this.#writtenDuringScan !== undefined && !this.#writtenDuringScan.has(mapKey)) {
@@ -95,13 +101,18 @@ export class LockTracker {
    */
   addScanned(key: Uint8Array, startTs: Timestamp): boolean {
     const mapKey = toMapKey(key)
-    if (!this.#isClosed && !this.#writtenDuringScan?.has(mapKey)) this.#add(mapKey, startTs)
-    return !this.#isClosed
+    if (this.#state === 'tracking' && !this.#writtenDuringScan?.has(mapKey)) this.#add(mapKey, startTs)
+    return this.#state === 'tracking'
   }
 
   finishScan(): void {
     for (const mapKey of this.#writtenDuringScan ?? []) this.#release(mapKey)
     this.#writtenDuringScan = undefined
+
+    if (checksInvariants) {
+      const bytes = [...this.#startTsByKey.keys()].reduce((sum, { length }) => sum + length + entryOverheadBytes, 0)
+      assert(this.#reservedBytes === bytes, 'the reserved quota must match the tracked locks')
+    }
   }
 
   /** Drops the locks outside the region's range. Must be called after a split. */
@@ -113,13 +124,13 @@ export class LockTracker {
   }
 
   invalidate(): void {
-    this.#isInvalidated = true
+    this.#state = 'invalidated'
     this.close()
   }
 
   /** Releases the memory. Later changes are ignored. */
   close(): void {
-    this.#isClosed = true
+    if (this.#state === 'tracking') this.#state = 'closed'
     this.#startTsByKey.clear()
     this.#writtenDuringScan = undefined
     this.#quota.release(this.#reservedBytes)

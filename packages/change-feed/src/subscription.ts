@@ -37,6 +37,17 @@ interface BufferedRows {
 /** Rows or a resolved timestamp that must wait for earlier events. */
 type BufferedEvent = BufferedRows | { readonly type: 'resolved'; readonly timestamp: Timestamp }
 
+/** Transitions: `scanning` -> `streaming` <-> `reading-old-values`, and any state -> `ended`. */
+type SubscriptionState =
+  /** The incremental scan has not finished. Writes are buffered, and resolved timestamps are ignored. */
+  | 'scanning'
+  /** Events move to the queue at once. */
+  | 'streaming'
+  /** The first buffered event waits for its old values, and the others wait behind it. */
+  | 'reading-old-values'
+  /** Nothing is buffered or emitted any more. */
+  | 'ended'
+
 export interface SubscriptionDeps {
   readonly queue: ChangeQueue
   /** Returns the given rows with their old values loaded. Rejects if the region can no longer be read on this store. */
@@ -59,12 +70,11 @@ export class Subscription {
   /** The queue of the subscription's stream. */
   readonly queue: ChangeQueue
   readonly #deps: SubscriptionDeps
+  /** Invariant: the size of each event's rows is reserved in `queue`. */
   #buffered: BufferedEvent[] = []
   /** Applied index of the scan's snapshot. `undefined` until the snapshot is taken. */
   #snapshotIndex: LogIndex | undefined
-  #isInitialized = false
-  #isReadingOldValues = false
-  #isEnded = false
+  #state: SubscriptionState = 'scanning'
   #resolvedTs: Timestamp
 
   constructor(request: SubscriptionRequest, deps: SubscriptionDeps) {
@@ -75,11 +85,7 @@ export class Subscription {
   }
 
   get isEnded(): boolean {
-    return this.#isEnded
-  }
-
-  get isInitialized(): boolean {
-    return this.#isInitialized
+    return this.#state === 'ended'
   }
 
   /**
@@ -87,7 +93,7 @@ export class Subscription {
    * receives a row other than a prewrite.
    */
   onWrite(index: LogIndex, allRows: readonly ChangeRow[]): boolean {
-    if (this.#isEnded || (this.#snapshotIndex !== undefined && index <= this.#snapshotIndex)) return false
+    if (this.#state === 'ended' || (this.#snapshotIndex !== undefined && index <= this.#snapshotIndex)) return false
     const rows = this.#filter(allRows)
     if (rows.length === 0) return false
     const sizeBytes = sizeOf(rows)
@@ -103,7 +109,7 @@ export class Subscription {
 
   /** Emits a resolved timestamp. All writes so far must have been passed to `onWrite`. */
   resolve(timestamp: Timestamp): void {
-    if (this.#isEnded || !this.#isInitialized || timestamp <= this.#resolvedTs) return
+    if (this.#state === 'ended' || this.#state === 'scanning' || timestamp <= this.#resolvedTs) return
     this.#resolvedTs = timestamp
     // A newer resolved timestamp supersedes one that is still at the end of the buffer.
     if (this.#buffered.at(-1)?.type === 'resolved') this.#buffered.pop()
@@ -124,15 +130,15 @@ export class Subscription {
   /** Emits rows from the incremental scan. */
   onScanRows(allRows: readonly ChangeRow[]): void {
     const rows = this.#filter(allRows)
-    if (this.#isEnded || rows.length === 0) return
+    if (this.#state === 'ended' || rows.length === 0) return
     const sizeBytes = sizeOf(rows)
     this.queue.reserve(sizeBytes)
     this.queue.push({ type: 'rows', subscription: this.request, index: 0, rows, sizeBytes })
   }
 
   onScanEnd(): void {
-    if (this.#isEnded) return
-    this.#isInitialized = true
+    if (this.#state === 'ended') return
+    this.#state = 'streaming'
     this.queue.push({ type: 'initialized', subscription: this.request })
     this.#flush()
   }
@@ -143,8 +149,8 @@ export class Subscription {
    * events are then dropped
    */
   end(error?: StrataError): void {
-    if (this.#isEnded) return
-    this.#isEnded = true
+    if (this.#state === 'ended') return
+    this.#state = 'ended'
     for (const buffered of this.#buffered) if (buffered.type === 'rows') this.queue.unreserve(buffered.sizeBytes)
     this.#buffered = []
     if (error === undefined) this.queue.drop(this.request)
@@ -161,7 +167,7 @@ export class Subscription {
 
   /** Moves the buffered events to the queue, in order. */
   #flush(): void {
-    while (this.#isInitialized && !this.#isReadingOldValues && this.#buffered.length > 0) {
+    while (this.#state === 'streaming' && this.#buffered.length > 0) {
       if (this.#buffered[0]!.type === 'rows' && this.request.includeOldValues) void this.#flushWithOldValues()
       else this.#flushNext()
     }
@@ -179,10 +185,10 @@ export class Subscription {
    */
   async #flushWithOldValues(): Promise<void> {
     const first = this.#buffered[0] as BufferedRows
-    this.#isReadingOldValues = true
+    this.#state = 'reading-old-values'
     try {
       const rows = await this.#deps.readOldValues(first.rows)
-      if (this.#isEnded) return
+      if (this.isEnded) return
       const sizeBytes = sizeOf(rows)
       this.queue.reserve(sizeBytes - first.sizeBytes)
       this.#buffered[0] = { ...first, rows, sizeBytes }
@@ -191,7 +197,7 @@ export class Subscription {
       this.end(error as StrataError)
       return
     } finally {
-      this.#isReadingOldValues = false
+      if (!this.isEnded) this.#state = 'streaming'
     }
     this.#flush()
   }
