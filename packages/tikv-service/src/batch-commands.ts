@@ -10,7 +10,7 @@ import {
   rpcStatus,
   type StreamHandler,
 } from '@stratakv/core'
-import { errorMessage, overLimit, queueMicrotask } from '@stratakv/core/internal'
+import { assert, checksInvariants, errorMessage, overLimit, queueMicrotask } from '@stratakv/core/internal'
 import type { KvPair } from '@stratakv/proto/kvrpcpb'
 import {
   type BatchCommandsRequest,
@@ -98,6 +98,7 @@ class BatchSession {
   readonly #maxInFlight: number
   readonly #stream: RpcStream<BatchCommandsRequest, BatchCommandsResponse>
   #responses: BatchCommandsResponse_Response[] = []
+  /** The ID of each response in `#responses`. */
   #requestIds: number[] = []
   /** Approximate size of the keys and values in `#responses`. */
   #bufferedBytes = 0
@@ -106,12 +107,14 @@ class BatchSession {
    * queue.
    */
   readonly #queued: QueuedCommand[] = []
+  /** Invariant: it counts each command that is queued, is running, or has its response in `#responses`. */
   #inFlight = 0
   #isFlushScheduled = false
   /** True while reading from the stream is paused. */
   #isPaused = false
   /** True while the client is not reading its responses. */
   #isBlocked = false
+  /** True once the client has sent its last request. The stream then ends when `#inFlight` reaches 0. */
   #isHalfClosed = false
   /** True after the stream has failed. No more commands start and no more responses are sent. */
   #isClosed = false
@@ -265,6 +268,7 @@ class BatchSession {
       this.#requestIds = []
       this.#bufferedBytes = 0
       this.#inFlight -= count
+      if (checksInvariants) assert(this.#inFlight >= this.#queued.length, 'a command must get at most one response')
       this.#deps.responseBatchSize.observe(count)
       this.#isBlocked = !this.#stream.write(BatchCommandsResponse.create({ responses, requestIds }))
     }
