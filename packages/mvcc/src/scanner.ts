@@ -13,8 +13,7 @@
 //
 // Invariants:
 // - The windows and the skipped ranges cover the scan's range without gaps or overlaps, so no lock is missed.
-// - `[lowerBound, upperBound)` is what no window has covered yet. An ascending scan raises the lower bound, and a
-//   descending scan lowers the upper bound.
+// - Each window begins where the unread range does (unread-range.ts).
 // - An error of one key is thrown only after the pairs in front of it have been returned. Reading ahead must not fail a
 //   caller that stops before that key.
 
@@ -39,10 +38,11 @@ import { compareRanges } from './byte-buffer.ts'
 import { DeletedRuns } from './deleted-runs.ts'
 import { KeyIsLockedError, type MvccError } from './errors.ts'
 import { checkLockConflict, type LockCheckResult, type ReadView } from './isolation.ts'
-import { decodeKey, versionsEnd } from './key.ts'
+import { decodeKey } from './key.ts'
 import { decodeLock, type Lock } from './lock-record.ts'
 import { LongValues } from './long-values.ts'
 import { maxWindowRows, rowKind, ScanWindow } from './scan-window.ts'
+import { AscendingRange, DescendingRange, type UnreadRange } from './unread-range.ts'
 import { loadValue } from './value.ts'
 import { VersionFinder } from './version-finder.ts'
 import { VersionRecords } from './version-stream.ts'
@@ -98,6 +98,15 @@ export function openScanner(source: EngineReader, options: ScanOptions): Scanner
   return new Scanner(source, options)
 }
 
+/** Transitions: `new` -> `open`, back to `new` after each deleted range, and either -> `last-window`. */
+type ScanState =
+  /** The next window needs a new write stream. */
+  | 'new'
+  /** The next window continues the write stream. */
+  | 'open'
+  /** No window follows the current one. */
+  | 'last-window'
+
 /** A transactional scan of one key range. Its calls must not run concurrently. */
 export class Scanner {
   readonly #source: EngineReader
@@ -116,12 +125,10 @@ export class Scanner {
   #windowBytes = 0
   /** The number of pairs in the batch that is being built. */
   #pairCount = 0
-  #lowerBound: Uint8Array
-  #upperBound: Uint8Array
+  readonly #unread: UnreadRange
   #nextDeletedRange: KeyRange | undefined
   #followsDeletedRange = false
-  /** `new` while there is no write stream, at the start and in front of a deleted range. */
-  #state: 'new' | 'open' | 'last-window' = 'new'
+  #state: ScanState = 'new'
   #hasSeenLock = false
   #failure: { readonly error: unknown } | undefined
   #isReading = false
@@ -133,8 +140,8 @@ export class Scanner {
     this.#options = options
     this.#isAscending = options.order === 'ascending'
     this.#versions = new VersionFinder(source, options, this.#window)
-    this.#lowerBound = new Uint8Array(lowerBound)
-    this.#upperBound = new Uint8Array(upperBound)
+    const Range = this.#isAscending ? AscendingRange : DescendingRange
+    this.#unread = new Range(new Uint8Array(lowerBound), new Uint8Array(upperBound))
   }
 
   /** False if the scan has met no lock and no newer version, so that the same data gives the same result at any later timestamp. */
@@ -297,50 +304,49 @@ export class Scanner {
     offsets[at + 3] = valueEnd
   }
 
-  /** Steps 1 to 3: fills the window, moves the bounds past it, and positions the lock cursor. */
+  /** Steps 1 to 3: fills the window, removes it from the unread range, and positions the lock cursor. */
   *#readWindow(maxRows: number): Steps<void> {
     const { readTs, isolation } = this.#options
-    const isAscending = this.#isAscending
+    const unread = this.#unread
     const window = this.#window
     this.#longValues?.close()
     this.#longValues = undefined
     this.#nextRow = this.#windowBytes = 0
     window.clear()
     if (this.#state === 'new' && !this.#openWrites()) return
-    const from = isAscending ? this.#lowerBound : this.#upperBound
-    const runs = new DeletedRuns(isAscending, from, this.#followsDeletedRange)
+
+    const runs = new DeletedRuns(this.#isAscending, unread.entryOf(unread), this.#followsDeletedRange)
     const hasEnded = yield* this.#versions.fill(this.#writes!, maxRows, runs)
     window.decodeKeys()
     this.#windowBytes = window.data.length
-    const bounds = { lowerBound: this.#lowerBound, upperBound: this.#upperBound, expectedCount: 1 }
+
     const deleted = hasEnded ? this.#nextDeletedRange : undefined
-    this.#followsDeletedRange = runs.end(isAscending ? deleted?.start : deleted?.end)
-    if (deleted !== undefined) {
-      if (isAscending) bounds.upperBound = deleted.start
-      else bounds.lowerBound = deleted.end
+    this.#followsDeletedRange = runs.end(deleted && unread.entryOf(deleted))
+    let covered: KeyRange
+    if (!hasEnded) covered = unread.takeThrough(window.currentKey.copy())
+    else if (deleted !== undefined) {
+      covered = unread.before(deleted)
       this.#passDeletedRange(deleted)
-    } else if (hasEnded) this.#state = 'last-window'
-    else if (isAscending) this.#lowerBound = bounds.upperBound = versionsEnd(window.currentKey.copy())
-    else this.#upperBound = bounds.lowerBound = window.currentKey.copy()
+    } else {
+      covered = unread
+      this.#state = 'last-window'
+    }
+
     if (isolation === 'rc') return
-    const firstLockKey = yield* this.#openLocks(bounds)
+    const firstLockKey = yield* this.#openLocks(covered)
     this.#hasSeenLock ||= firstLockKey !== undefined
     for (const range of runs.rangesBefore(firstLockKey)) this.#source.addDeletedRange?.('txn', range, readTs)
   }
 
   /** Positions the lock cursor at the first lock of the window, and returns its key. */
-  *#openLocks(bounds: {
-    readonly lowerBound: Uint8Array
-    readonly upperBound: Uint8Array
-  }): Steps<Uint8Array | undefined> {
+  *#openLocks({ start, end }: KeyRange): Steps<Uint8Array | undefined> {
     const source = this.#source
-    const { lowerBound: start, upperBound: end } = bounds
     const isCacheable = this.#window.count >= minLockFreeRowCount && end.length > 0
     this.#locks?.close()
     this.#locks = undefined
     const free = isCacheable ? source.findDeletedRange?.('lock', { start, end }, 0n, false) : undefined
     if (free !== undefined && compareBytes(free.start, start) <= 0 && compareBytes(free.end, end) >= 0) return undefined
-    const locks = source.iterate('lock', bounds)
+    const locks = source.iterate('lock', { lowerBound: start, upperBound: end, expectedCount: 1 })
     this.#locks = locks
     if (yield* wait(this.#isAscending ? locks.seekToFirst() : locks.seekToLast())) return locks.key
     if (isCacheable) source.addDeletedRange?.('lock', { start, end }, 0n)
@@ -376,33 +382,20 @@ export class Scanner {
   #skipDeletedRanges(): KeyRange | undefined {
     const isAscending = this.#isAscending
     for (;;) {
-      const start = this.#lowerBound
-      const end = this.#upperBound
+      const { start, end } = this.#unread
       const deleted = this.#source.findDeletedRange?.('txn', { start, end }, this.#options.readTs, !isAscending)
       this.#nextDeletedRange = deleted
       if (deleted === undefined) return { start, end }
-      const coversStart = compareBytes(deleted.start, start) <= 0
-      const coversEnd = end.length > 0 && compareBytes(deleted.end, end) >= 0
-      if (coversStart && coversEnd) return undefined
-      if (isAscending ? !coversStart : !coversEnd)
-        return isAscending ? { start, end: deleted.start } : { start: deleted.end, end }
+      if (!this.#unread.beginsIn(deleted)) return this.#unread.before(deleted)
+      if (this.#unread.endsIn(deleted)) return undefined
       this.#passDeletedRange(deleted)
     }
   }
 
-  #passDeletedRange({ start, end }: KeyRange): void {
-    const isAscending = this.#isAscending
-    const isLast = isAscending
-      ? this.#upperBound.length > 0 && compareBytes(end, this.#upperBound) >= 0
-      : compareBytes(start, this.#lowerBound) <= 0
-    const isAhead = isAscending
-      ? compareBytes(end, this.#lowerBound) > 0
-      : this.#upperBound.length === 0 || compareBytes(start, this.#upperBound) < 0
-    assert(isAhead, 'skipping a deleted range must move the scan forward')
-    if (isAscending) this.#lowerBound = end
-    else this.#upperBound = start
+  #passDeletedRange(deleted: KeyRange): void {
+    this.#state = this.#unread.endsIn(deleted) ? 'last-window' : 'new'
+    this.#unread.skip(deleted)
     this.#followsDeletedRange = true
-    this.#state = isLast ? 'last-window' : 'new'
   }
 }
 
