@@ -25,6 +25,7 @@ function joinAddressError(join: readonly string[], reason: string): ConfigError 
 export async function applyJoinList(config: Config, machine = localMachineAddresses()): Promise<Config> {
   // With a peer port, the list need not contain the client address, so all addresses are taken as configured.
   if (config['embedded-pd.peer-addr'] !== '') return config
+
   const ownAddress = await findOwnAddress(config, machine)
   const { host, port } = parseAddress(ownAddress)!
   const withAdvertiseAddr = { ...config, 'embedded-pd.advertise-addr': ownAddress }
@@ -32,10 +33,12 @@ export async function applyJoinList(config: Config, machine = localMachineAddres
     const hasExplicitAdvertiseAddr = config['embedded-pd.advertise-addr'] !== ''
     return hasExplicitAdvertiseAddr ? withAdvertiseAddr : { ...withAdvertiseAddr, 'embedded-pd.addr': ownAddress }
   }
+
   const listenHost = isIP(host) === 0 ? '0.0.0.0' : host
   const withStatusAddrs = { ...withAdvertiseAddr, ...reachableStatusConfig(config, host, listenHost) }
   const pdAddress = isLoopback(config['embedded-pd.addr']) ? withHost(listenHost, port) : config['embedded-pd.addr']
   if (!isLoopback(config['server.addr'])) return { ...withStatusAddrs, 'embedded-pd.addr': pdAddress }
+
   const storePort = parseAddress(config['server.addr'])!.port
   if (storePort === 0 && isIP(host) === 0) {
     throw new ConfigValueError(
@@ -83,6 +86,7 @@ async function findOwnAddress(config: Config, machine: MachineAddresses): Promis
     throw joinAddressError(join, `embedded-pd.advertise-addr is ${advertised}, which is not in the list`)
   }
   if (join.includes(config['embedded-pd.addr'])) return config['embedded-pd.addr']
+
   const localAddresses: string[] = []
   for (const address of join) if (await isLocal(address, machine)) localAddresses.push(address)
   if (localAddresses.length === 0)
@@ -90,6 +94,7 @@ async function findOwnAddress(config: Config, machine: MachineAddresses): Promis
       join,
       `none of them is local; this machine has the addresses ${[...machine.interfaceIps].join(', ')}`,
     )
+
   // If several listed nodes are on this machine, the port identifies this node.
   const { port } = parseAddress(config['embedded-pd.addr'])!
   const [ownAddress, ...others] =

@@ -56,9 +56,11 @@ export function memoryBudgets(config: Config, machineBytes = machineMemoryBytes(
     if (config[key] === 0 || config[key] >= minBytes) return config[key]
     throw new ConfigValueError(key, formatSize(config[key]), `0, or at least ${formatSize(minBytes)}`)
   }
+
   const blockCacheBytes =
     sizeOf('storage.block-cache.capacity', MiB(1)) ||
     Math.max(MiB(32), Math.floor((machineLimitBytes - GiB(1)) * blockCacheShare))
+
   const memtableCount = config['rocksdb.defaultcf.max-write-buffer-number']
   const otherBytes =
     baseBytes + (isMemoryEngine ? 0 : blockCacheBytes) + config['storage.scheduler-pending-write-threshold']
@@ -66,6 +68,7 @@ export function memoryBudgets(config: Config, machineBytes = machineMemoryBytes(
   const memtableBytes =
     sizeOf('rocksdb.defaultcf.write-buffer-size', KiB(64)) ||
     Math.max(MiB(4), Math.floor(Math.min(MiB(64), machineLimitBytes / 32, roomBytes / memtableCount)))
+
   const fixedBytes = otherBytes + (isMemoryEngine ? 0 : memtableCount * memtableBytes)
   const minLimitBytes = fixedBytes + 2 * minResponseBudgetBytes
   if (configuredBytes !== 0 && configuredBytes < minLimitBytes) {
@@ -79,6 +82,7 @@ export function memoryBudgets(config: Config, machineBytes = machineMemoryBytes(
       `at least ${formatSize(MiB(Math.ceil(neededBytes / MiB(1))))} with this storage.block-cache.capacity, rocksdb.defaultcf.write-buffer-size, rocksdb.defaultcf.max-write-buffer-number and storage.scheduler-pending-write-threshold (or reduce those)`,
     )
   }
+
   // On a small machine the default is raised to the minimum, because a slow node is better than one that does not
   // start.
   const limitBytes = Math.max(minLimitBytes, machineLimitBytes)

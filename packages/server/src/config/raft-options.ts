@@ -22,6 +22,7 @@ export function raftStoreOptions(
       `fewer than raftstore.raft-election-timeout-ticks (${electionTicks})`,
     )
   }
+
   return {
     ...defaultRaftStoreOptions,
     ...store,
@@ -76,6 +77,7 @@ export function pdWorkerOptions(config: Config): PdWorkerOptions {
     if (config[splitLimit] > config[maxLimit])
       throw new ConfigValueError(splitLimit, config[splitLimit], `at most ${maxLimit} (${config[maxLimit]})`)
   }
+
   return {
     heartbeatIntervalMs: config['raftstore.pd-heartbeat-tick-interval'],
     maxPeerDownMs: config['raftstore.max-peer-down-duration'],

@@ -23,12 +23,14 @@ export function checkRelatedKeys(config: Config, given: ReadonlyMap<string, unkn
     const url = (given.get(key) as string[] | undefined)?.find((each) => each.startsWith(wrongScheme))
     if (url) throw new ConfigValueError(key, url, `no ${wrongScheme} URL while TLS (security.cert-path) is ${tls}`)
   }
+
   if (config['embedded-pd.peer-addr'] !== '' && config['embedded-pd.join'].length === 0)
     throw new ConfigValueError('embedded-pd.join', [], 'a list of members, because embedded-pd.peer-addr is set')
   if (config['election-interval'] < 5 * config['tick-interval'] || config['election-interval'] > 3_600_000) {
     const expected = `from five times tick-interval, ${formatDuration(5 * config['tick-interval'])}, to 1h`
     throw new ConfigValueError('election-interval', formatDuration(config['election-interval']), expected)
   }
+
   if (config[softLimitKey] > config[hardLimitKey]) {
     throw new ConfigValueError(
       softLimitKey,
@@ -36,6 +38,7 @@ export function checkRelatedKeys(config: Config, given: ReadonlyMap<string, unkn
       `at most the value of ${hardLimitKey}, ${formatSize(config[hardLimitKey])}`,
     )
   }
+
   if (config[apiVersionKey] === 2 && !config[enableTtlKey]) {
     throw new ConfigValueError(
       enableTtlKey,
@@ -50,6 +53,7 @@ export function checkRelatedKeys(config: Config, given: ReadonlyMap<string, unkn
       `at most the value of ${maxBatchSizeKey}, ${config[maxBatchSizeKey]}`,
     )
   }
+
   if (config['embedded-pd.join'].length > 0 && config['pd.endpoints'].length > 0) {
     throw new ConfigValueError(
       'embedded-pd.join',

@@ -21,6 +21,7 @@ export async function openServerSecurity(
 ): Promise<ServerSecurity | undefined> {
   checkSecurityKeys(config)
   if (!isTlsEnabled(config)) return undefined
+
   const caPath = config['security.ca-path']
   const expiry = telemetry.gauge({
     name: 'stratakv_certificate_expiry_timestamp_seconds',

@@ -135,6 +135,7 @@ export async function openDataDirectory(fs: FileSystem, options: DataDirectoryOp
   if ((await fs.stat(path))?.kind === 'file') throw foreignDataDirectoryError(path, 'it is a file')
   const missing = await missingDirectories(fs, path)
   if (missing.length === 0) await checkNotForeign(fs, path)
+
   await fs.createDirectory(path)
   const lock = await lockDirectory(fs, path)
   let marker: Marker
@@ -144,6 +145,7 @@ export async function openDataDirectory(fs: FileSystem, options: DataDirectoryOp
     await lock.release()
     throw error
   }
+
   const updateMarker = async (next: Marker) => {
     if (encodeMarker(next) === encodeMarker(marker)) return
     marker = next
@@ -288,6 +290,7 @@ async function checkRequiredDirectories(
     if (isEmpty && name === placementDriverDirectory && options.isMultiMemberPd) continue
     // An engine would treat a missing or empty directory as new and start without data.
     if (isEmpty) throw dataDirectoryIncompleteError(path, directory, clusterId)
+
     if (name === raftEngineDirectory)
       await (await import('@stratakv/raft-engine/internal')).checkLogFormat(fs, directory)
     if (name === engineDirectory && engine === 'sqlite')
@@ -297,6 +300,7 @@ async function checkRequiredDirectories(
       await checkEngineFormat(await findDatabaseDirectory(directory))
     }
   }
+
   // Even if the store has used an external PD so far: an empty pd/ would start another cluster.
   if (!isPdEmbedded || (options.hasCustomPd && !parts.includes(placementDriverDirectory))) return
   const records = await readPlacementDriverRecords(fs, `${path}/${placementDriverDirectory}`)

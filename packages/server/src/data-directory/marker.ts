@@ -82,6 +82,7 @@ export function decodeMarker(bytes: Uint8Array): MarkerReadResult {
   if (trailer !== null && checksumOf(bytes.subarray(0, bytes.length - trailer[0].length)) !== trailer[1]) {
     return { kind: 'corrupted', reason: 'its checksum does not match' }
   }
+
   let fields: Record<string, unknown> | null
   try {
     fields = JSON.parse(text)
@@ -89,6 +90,7 @@ export function decodeMarker(bytes: Uint8Array): MarkerReadResult {
     return { kind: 'corrupted', reason: text === '' ? 'it is empty' : 'it is not JSON' }
   }
   if (fields?.product !== product) return { kind: 'foreign' }
+
   const { format, engine, clusterId, parts, createdBy, lastOpenedBy, settings } = fields
   if (typeof format !== 'number' || !Number.isSafeInteger(format) || format < 1) {
     return { kind: 'corrupted', reason: 'its format version is missing or invalid' }
@@ -96,6 +98,7 @@ export function decodeMarker(bytes: Uint8Array): MarkerReadResult {
   if (trailer === null) return { kind: 'corrupted', reason: 'its checksum is missing' }
   const lastOpenedByVersion = typeof lastOpenedBy === 'string' ? lastOpenedBy : undefined
   if (format > formatVersion) return { kind: 'too-new', format, lastOpenedBy: lastOpenedByVersion }
+
   if (engine !== 'rocksdb' && engine !== 'sqlite' && engine !== 'custom')
     return { kind: 'corrupted', reason: 'its engine is missing or invalid' }
   const hasClusterId = typeof clusterId === 'string' && /^\d{1,20}$/.test(clusterId)
@@ -103,6 +106,7 @@ export function decodeMarker(bytes: Uint8Array): MarkerReadResult {
   if (!isStringArray(parts)) return { kind: 'corrupted', reason: 'its "parts" field is not a list of directory names' }
   if (settings !== undefined && !isSavedSettings(settings))
     return { kind: 'corrupted', reason: 'its settings are invalid' }
+
   return {
     kind: 'marker',
     marker: {

@@ -76,6 +76,7 @@ export async function listenInDirectory(directory: string): Promise<DirectoryLis
   const waiting: (() => void)[] = []
   let handlers: SocketHandlers | undefined
   let connectionCount = 0
+
   const dispatch = (socket: Socket, kind: string | undefined): void => {
     if (socket.destroyed) return
     if (handlers === undefined) waiting.push(() => dispatch(socket, kind))
@@ -83,12 +84,14 @@ export async function listenInDirectory(directory: string): Promise<DirectoryLis
     else if (kind === connectionKinds.calls) handlers.accept(socket)
     else socket.destroy()
   }
+
   const server = createServer((socket) => {
     sockets.add(socket.unref())
     Object.defineProperties(socket, { remoteAddress: { value: 'local' }, remotePort: { value: ++connectionCount } })
     socket.on('error', () => socket.destroy()).once('close', () => sockets.delete(socket))
     socket.once('readable', () => dispatch(socket, socket.read(1)?.toString()))
   }).unref()
+
   // Closing a server deletes the path on which it listened, even if that has since become another owner's.
   const newName = `${socketFileName}.new`
   const newFile = join(directory, newName)
@@ -104,6 +107,7 @@ export async function listenInDirectory(directory: string): Promise<DirectoryLis
       server.close()
       throw error
     })
+
   const removeFile = () => {
     removers.delete(removeFile)
     if (removers.size === 0) process.off('exit', removeAllFiles)
@@ -115,11 +119,13 @@ export async function listenInDirectory(directory: string): Promise<DirectoryLis
       // The next owner replaces it.
     }
   }
+
   // Accepting can fail for lack of file descriptors. The other process retries.
   server.on('error', () => {})
   removers.add(removeFile)
   // A leftover socket is harmless, but tools such as `fs.cp` refuse to copy it.
   if (removers.size === 1) process.on('exit', removeAllFiles)
+
   return {
     serve(given) {
       handlers = given

@@ -27,12 +27,14 @@ export function localCommit(store: InternalStore): LocalCommit {
     if (!hasWarned) process.emitWarning(message, { code: 'KV_DISK_HANG' })
     hasWarned = true
   }
+
   const findRegion = (keys: readonly Uint8Array[]) => {
     regions ??= store.regions
     if (regions.length === 1) return regions[0]
     const encoded = encodeKeys(keys)
     return regions.find(({ startKey, endKey }) => encoded.every((key) => keyInRange(key, startKey, endKey)))
   }
+
   return async (plan, { startTs, minCommitTs, lockTtlMs }) => {
     const toStored = (key: Uint8Array) => (prefix === undefined ? key : concatBytes(prefix, key))
     const mutations = plan.mutations.map(({ kind, key, value }) => ({ kind, key: toStored(key), value }))
@@ -42,6 +44,7 @@ export function localCommit(store: InternalStore): LocalCommit {
       regions = undefined
       return 'no-effect'
     }
+
     const kv = { regionId: region.id, epoch: region.epoch, peer: region.peers[0]! }
     const context = { kv, maxExecutionDurationMs: timeoutMs, requestSource: 'embedded' }
     const [primary, txnSize] = [toStored(plan.primary), mutations.length]

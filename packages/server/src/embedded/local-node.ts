@@ -155,6 +155,7 @@ export class LocalNode {
     this.#node = node
     this.#listener = listener
     this.store = store
+
     const [clusterId, hasKeyspaces] = [`${store.clusterId}`, store.apiVersion.name === 'V2']
     const { pid } = process
     const engine = node.engineImplementation.name
@@ -170,9 +171,11 @@ export class LocalNode {
       isReadOnly,
       hasSocket: listener !== undefined,
     }
+
     const isIntercepted = runtime.modules.hasInterceptors('storeMethod', 'command', 'kvPrewrite')
     this.commit = isIntercepted ? undefined : localCommit(store)
     store.observe({ onWrite: () => void this.writeCount++ })
+
     listener?.serve({
       greeting: this.greeting,
       accept: (socket) => this.#accept(socket),
@@ -206,6 +209,7 @@ export class LocalNode {
       directory === undefined ? ({ 'storage.engine': 'memory' } as const) : { 'storage.data-dir': directory }
     const overrides: DataSettings = role === 'writer' ? {} : { 'gc.enable': false }
     const config = { ...embeddedDefaults, ...given, ...overrides, ...location }
+
     // The event loop delay serves only to balance leaders, and measuring it wakes the application 100 times a second.
     const eventLoop: Parts['eventLoop'] = async ({ createDefault }) => ({ schedule: (await createDefault()).schedule })
     const parts = { clock: () => clock, eventLoop, ...composition.parts }
@@ -215,6 +219,7 @@ export class LocalNode {
       parts,
       ...(composition.components.length > 0 && { logger: warningLogger() }),
     }
+
     return withRuntime(options, async (runtime) => {
       let listener: DirectoryListener | undefined
       const onLocked = async (saved: SavedSettings | undefined) => {
@@ -226,11 +231,13 @@ export class LocalNode {
         const { capacityBytes } = await context.fileSystem.diskSpace(directory!)
         if (settings['storage.reserve-space'] === undefined)
           context.config.resolve({ 'storage.reserve-space': reserveBytesOf(capacityBytes) })
+
         listener = await listenIfSupported(directory!, opener)
         stack.defer(() => listener?.close())
         if (listener !== undefined && process.geteuid?.() === 0) await checkSameUser(directory!)
         return role === 'writer' ? toSavedSettings('application', data) : saved
       }
+
       const node = await assembleNode(runtime, {
         onLocked,
         ignoresWallClock: opener.isReadOnly,
@@ -243,6 +250,7 @@ export class LocalNode {
         writeCount: () => local?.writeCount ?? 0,
         isSet: (key) => settings[key] !== undefined,
       })
+
       local = new LocalNode(runtime, node, listener, { ...opener, settings }).retain(role)
       const identity = directory && (await lockIdentity(directory))
       if (identity && !runtime.closing.aborted) {

@@ -40,6 +40,7 @@ export async function createReadOnlyCopy(directory: string): Promise<ReadOnlyCop
     : await lockFileShared(join(directory, lockFileName)).catch((cause) => {
         throw cause instanceof FileLockedError ? new DataDirectoryInUseError(directory, cause.holder, { cause }) : cause
       })
+
   let path: string | undefined
   const dataFiles = new Map<string, FileHandle>()
   const removeOnExit = () => rmSync(path!, { recursive: true, force: true })
@@ -48,6 +49,7 @@ export async function createReadOnlyCopy(directory: string): Promise<ReadOnlyCop
     if (path !== undefined) await rm(path, { recursive: true, force: true })
     await Promise.all([...dataFiles.values()].map((file) => file.close()))
   }
+
   try {
     try {
       path = await mkdtemp(join(tmpdir(), 'stratakv-read-only-'))

@@ -51,6 +51,7 @@ export function cdc(): Module<void> {
           if (cf === 'write') capture?.onRangeDestroyed({ start: firstKeyFrom(start), end: firstKeyFrom(end) })
         },
       })
+
       node.beforeStart(async (opened) => {
         const { openCdcService } = await lazyImports.changeData()
         const store = internalsOf(opened)
@@ -77,6 +78,7 @@ export function cdc(): Module<void> {
             scanBytesPerSecond: config['cdc.incremental-scan-speed-limit'],
           },
         )
+
         capture = service.capture
         node.defer(() => service.close())
         node.defer(node.memory.track(() => service.memoryUsage()))

@@ -69,6 +69,7 @@ export function guardCommand(
 ): AnyCommand {
   const subject = `module ${module}: its interceptor for ${tikvMethods[name].path}`
   const stateAfterNext = readCommandNames.some((each) => each === name) ? 'read' : 'written'
+
   let forwarded: unknown
   const trackedNext: AnyCommand = (request, call) => {
     if (!(call instanceof InterceptedCall)) throw new Error('it must pass the call that it received to next')
@@ -80,6 +81,7 @@ export function guardCommand(
   }
   const handle = wrap(trackedNext)
   if (handle === trackedNext) return next
+
   const fail = (cause: unknown, call: InterceptedCall): never => {
     const isDefinite = cause instanceof RpcStatusError && definiteStatuses.has(cause.status)
     if (isDefinite && call.state === 'new') call.reject(parseRejection(cause.message)?.reason ?? cause.message)
@@ -90,6 +92,7 @@ export function guardCommand(
   }
   const check = (response: unknown, call: InterceptedCall) =>
     typeof response === 'object' && response !== null ? response : fail('it returned no response', call)
+
   return (request, rpcCall) => {
     const call = new InterceptedCall(rpcCall, module)
     try {

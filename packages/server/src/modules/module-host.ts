@@ -340,6 +340,7 @@ export class ModuleHost {
         throw new CompositionError(owner, `it called ${name} too late: the hooks of that kind have already run`)
       hooks.push({ owner, hook })
     }
+
     return {
       module: <Api>(name: string) => {
         checkArgument(`${owner}: name`, name, is.string)

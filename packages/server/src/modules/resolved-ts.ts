@@ -54,6 +54,7 @@ export function resolvedTs(): Module {
           if (cf === 'lock') api.manager?.timestamps.onLocksDestroyed(start, end)
         },
       })
+
       node.beforeStart(async (opened) => {
         const { ResolvedTsManager } = await lazyImports.changeData()
         const store = internalsOf(opened)
@@ -61,6 +62,7 @@ export function resolvedTs(): Module {
         // The client is created on first use, because most nodes never have an abandoned lock.
         let client: TikvClient | undefined
         node.defer(() => client?.close())
+
         const manager = new ResolvedTsManager({
           ...node,
           clock,
@@ -80,6 +82,7 @@ export function resolvedTs(): Module {
             return client.resolveLocksBefore(maxTs, range, { signal })
           },
         })
+
         api.manager = manager
         node.defer(() => manager.close())
         const measure = () => [
@@ -88,6 +91,7 @@ export function resolvedTs(): Module {
         node.defer(node.memory.track(measure))
         node.service(manager.methods)
       })
+
       node.onStart(() => api.manager!.start())
       return api
     },

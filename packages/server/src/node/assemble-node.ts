@@ -172,6 +172,7 @@ async function openDirectory({ parts, context, stack }: NodeRuntime): Promise<Da
   // An engine that cannot be used must fail the start before anything is written.
   if (parts.engine === undefined)
     await selectEngine(config, await recordedEngine(context.fileSystem, config['storage.data-dir']))
+
   const directory = await openDataDirectory(context.fileSystem, {
     path: config['storage.data-dir'],
     hasCustomEngine: parts.engine !== undefined,
@@ -182,6 +183,7 @@ async function openDirectory({ parts, context, stack }: NodeRuntime): Promise<Da
     isMultiMemberPd: config['embedded-pd.join'].length > 0,
   })
   stack.defer(() => directory.release())
+
   if (parts.fileSystem !== undefined) {
     const hasLog = directory.requiredDirectories.includes(raftEngineDirectory)
     const path = hasLog ? directory.raftEnginePath : directory.path
@@ -264,13 +266,16 @@ async function serve(
       address: await ports.listen('store', methods, portStack),
     }),
   )
+
   const pdAddress = await pd?.serve?.(portStack)
   const hasStatusPort = config['server.status-addr'] !== '' && modules.hasRoutes('status')
   const status = hasStatusPort ? await ports.listen('status', [], portStack) : undefined
+
   await opened.register({
     address: config['server.advertise-addr'] || address,
     statusAddress: status === undefined ? '' : reachableAddress(config, 'status', status),
   })
+
   await modules.run('onServe', {
     ...(status && { status: ports.url('status', status) }),
     ...(pdAddress && { pd: ports.url('pd', pdAddress) }),

@@ -23,6 +23,7 @@ export function watchDefaultKeys(part: string, config: LiveConfig) {
   const unread = new Set<string | symbol>()
   for (const [key, definition] of config.schema.keys)
     if (defaultKeyPatterns[part]?.test(key) && !isDeepStrictEqual(values[key], definition.default)) unread.add(key)
+
   const markAsRead: ProxyHandler<object> = {
     get(target, key) {
       unread.delete(key)
@@ -36,6 +37,7 @@ export function watchDefaultKeys(part: string, config: LiveConfig) {
       return typeof member === 'function' ? member.bind(target) : member
     },
   })
+
   return {
     config: unread.size === 0 ? config : watched,
     /** @throws CompositionError if a key is set that neither the default nor the factory has used */

@@ -66,6 +66,7 @@ function policyName(values: Config): string | undefined {
 function createPolicy(values: Config, stallThresholds: WriteStallThresholds, logger: Logger): ActivePolicy | undefined {
   const name = policyName(values)
   if (name === undefined) return undefined
+
   if (name === 'adaptive') {
     const thresholdsFor = (values: Config) =>
       adaptiveThresholds(
@@ -84,6 +85,7 @@ function createPolicy(values: Config, stallThresholds: WriteStallThresholds, log
       },
     }
   }
+
   const thresholdsFor = (values: Config): FlowThresholds => {
     const { thresholds, notes } = thresholdsBelowWriteStall(tikvThresholds(values), stallThresholds)
     for (const note of notes) logger.info(note)

@@ -89,6 +89,7 @@ export async function openRaftLogAt(
       raftEngineOptions(config, path, capacityBytes),
     )
   }
+
   // Imported lazily, so that a node with a custom engine does not load RocksDB's native addon.
   const { openInUniqueDirectory } = await import('@stratakv/rocksdb-engine/internal')
   // All databases share one block cache, whose size the KV engine decides.

@@ -203,11 +203,13 @@ export async function createPart<Name extends keyof Parts>(
     context.defer(() => closable.close?.())
     return part
   }
+
   let defaultPart: Promise<PartOf<Name>> | undefined
   const createDefaultOnce = () => {
     defaultPart ??= Promise.resolve().then(createDefault).then(registerCleanup) as Promise<PartOf<Name>>
     return defaultPart as Promise<PartOf<Name>>
   }
+
   const factory = parts[name] as ((context: unknown) => MaybePromise<PartOf<Name>>) | undefined
   if (factory === undefined) return createDefaultOnce()
   // The context is not spread, because that would evaluate its `directory` getter.
@@ -216,6 +218,7 @@ export async function createPart<Name extends keyof Parts>(
     { createDefault: createDefaultOnce },
     { ...Object.getOwnPropertyDescriptors(context), config: { value: keys.config, enumerable: true } },
   )
+
   try {
     const part = registerCleanup(await runComponent(`part ${name}`, () => factory(withDefault)))
     checkArgument(`parts.${name}()`, part, partChecks[name])

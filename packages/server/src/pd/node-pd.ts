@@ -131,15 +131,18 @@ async function openSingleMember(
       : error
   })
   runtime.stack.use(embedded)
+
   logPdConfig(embedded, logger)
   runtime.stack.use(new ReplicationReporter({ placementDriver: embedded, clock: deps.clock, logger }))
   runtime.pd.records = embedded.records
   runtime.pd.leader = () => embedded
+
   let http: Promise<HttpHandler> | undefined
   addHttpApi(runtime, async (request) => {
     http ??= loadServices().then(({ pdHttp }) => pdHttp(embedded))
     return (await http)(request)
   })
+
   return {
     embedded,
     storageFailed,
@@ -232,6 +235,7 @@ function pdArguments(runtime: NodeRuntime, directory: string) {
     keyVisualizer: { columnMs: config['embedded-pd.key-visualizer-interval'] },
     schedulers: runtime.options.schedulers ?? [],
   }
+
   const pdLogger = withComponent(logger, 'pd')
   const onSchedulerFailed = (scheduler: string, error: string) =>
     pdLogger.warn('scheduler failed', { scheduler, error })
@@ -241,6 +245,7 @@ function pdArguments(runtime: NodeRuntime, directory: string) {
       : pdLogger.info('the wall clock has caught up with the timestamps')
   const onUntestedTidb = (server: Readonly<Record<string, string>>) =>
     pdLogger.warn('an untested TiDB version has registered, so queries may fail', server)
+
   return {
     deps: { fs, clock, random, telemetry, onSchedulerFailed, onClockOffset, onUntestedTidb },
     options,

@@ -69,6 +69,7 @@ export class Ports {
     const key = listenKeys[port]
     this.#security ??= openServerSecurity(config, context)
     const security = await this.#security
+
     const onUnexpectedError = createUnexpectedErrorLogger(logger)
     const isHttp = port === 'pd' || port === 'status'
     const authorizer = isHttp && new HttpAuthorizer({ token, clock, security }, portAccessPolicy(config, port))
@@ -82,6 +83,7 @@ export class Ports {
         }),
         http1AllowsUnauthenticated: port === 'status',
       }
+
     const server = await startRpcServer(
       { clock, methods, security, onUnexpectedError, onCallFailed: limitReporter(context), ...http },
       {
@@ -100,6 +102,7 @@ export class Ports {
           )
         : cause
     })
+
     stack.defer(() => server.close(port === 'status' ? 0 : closeGracePeriodMs))
     stack.defer(context.memory.track(() => server.memoryUsage()))
     warnIfUnprotected(config, key, logger)

@@ -124,6 +124,7 @@ async function startRuntime<T>(options: RuntimeOptions, assemble: (runtime: Node
   const logger = values['security.redact-info-log'] ? redactingLogger(givenLogger) : givenLogger
   const budgets = memoryBudgets(values)
   const config = new LiveConfig(schema, values, options.configFile, logger)
+
   const stack = new DisposalStack(logger)
   const drainStack = new DisposalStack(logger)
   const closing = new AbortController()
@@ -137,6 +138,7 @@ async function startRuntime<T>(options: RuntimeOptions, assemble: (runtime: Node
     closed ??= stack.dispose()
     return closed
   }
+
   try {
     const base = { config, logger, defer: stack.defer }
     const clock = await createPart(parts, 'clock', base, systemClock)
@@ -145,6 +147,7 @@ async function startRuntime<T>(options: RuntimeOptions, assemble: (runtime: Node
     const memory = new MemoryTracker(logger)
     memory.track(() => [{ owner: 'wasm', space: 'native', bytes: linearMemoryBytes() }])
     const shared = { ...base, logger: samplingLogger(logger, clock), clock, random, telemetry, memory }
+
     const isMemory = values['storage.engine'] === 'memory'
     let fileIo: Implementation = { name: 'custom' }
     let logBackend = () => {}
@@ -162,10 +165,12 @@ async function startRuntime<T>(options: RuntimeOptions, assemble: (runtime: Node
         : 'it is not durable, so a restart would keep the data but lose the Raft log and snapshots'
       throw new CompositionError('part fileSystem', reason)
     }
+
     const context = { ...shared, fileSystem }
     const rpc = await createPart(parts, 'rpc', context, () =>
       stack.use(grpcRpc({ clock, random }, clientTlsOptions(values))),
     )
+
     const pd: PdAccess = {}
     const ownRecords = createMemoryClusterRecords()
     const records: ClusterRecords = {
@@ -174,6 +179,7 @@ async function startRuntime<T>(options: RuntimeOptions, assemble: (runtime: Node
     }
     // The token must be unpredictable, so the `random` part is not used.
     const token = new ClusterToken({ records, clock, random: systemRandom() }, values['dashboard.token'])
+
     return await assemble({
       options,
       context,

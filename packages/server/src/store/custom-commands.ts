@@ -34,6 +34,7 @@ export function serveCustomCommands(
         error: `no module of store ${store.storeId} has the command ${request.coprName}`,
       })
     }
+
     const { command, handle } = found
     const target = await resolveKey(store, command, request)
     using _running = commands.begin()
@@ -69,14 +70,17 @@ async function resolveKey(
     throw new InvalidArgumentError('ranges', 'must be one range from the key to the key with a zero byte appended')
   if (coprVersionReq !== '' && coprVersionReq !== '*')
     throw new InvalidArgumentError('copr_version_req', 'must be empty or *, because a command has no version')
+
   const key = range.startKey
   const { apiVersion } = store
   apiVersion.checkKeys(context?.apiVersion ?? APIVersion.V1, kind, name, [key])
+
   const snapshot = await store.kv.snapshot(requestContext(context).kv)
   const { region } = snapshot
   snapshot.release()
   const encoded = kind === 'raw' ? apiVersion.encodeRawKey(key) : encodeKey(key)
   if (!keyInRange(encoded, region.startKey, region.endKey)) throw new KeyNotInRegionError(encoded, region)
+
   if (apiVersion.name !== 'V2') return { key: new Uint8Array(key), client: store.client }
   const parts = splitKeyspaceKey(key)
   if (parts === undefined) throw new InvalidArgumentError('ranges', 'must be in a keyspace')

@@ -137,6 +137,7 @@ export class EmbeddedClient {
     const servers = new InProcessServers()
     const localRpc = inProcessRpc({ clock }, servers)
     this.#localRpcs.push(localRpc)
+
     let isServing = false
     const local = () => {
       if (!isServing)
@@ -147,6 +148,7 @@ export class EmbeddedClient {
       isServing = true
       return localRpc
     }
+
     return {
       supports: localRpc.supports,
       unary: (address, method, request, options) =>

@@ -46,9 +46,11 @@ export async function openEngines(runtime: NodeRuntime, directory: DataDirectory
     const { verifyCodecs } = await lazyImports.verifyCodecs()
     await blamePart(name, () => verifyCodecs({ [name]: codec }))
   }
+
   const { engine, implementation } = await openEngine(runtime, directory)
   const engineDirectoryName = implementation.name === 'custom' ? customEngineDirectory : engineDirectory
   const { raftLog, name } = await openRaftLog(runtime, directory, codecs)
+
   const requiredDirectories = async (pdDirectories: readonly string[]) => {
     const isUsed = async (subdirectory: string) =>
       !(await isEmptyOrMissing(context.fileSystem, `${directory!.path}/${subdirectory}`))
@@ -85,6 +87,7 @@ async function openEngine(runtime: NodeRuntime, directory: DataDirectory | undef
       logger,
     })
   })
+
   const invalid = (reason: string) => new CompositionError('part engine', reason)
   if (directory === undefined) {
     if (!engine.supports.durable) return { engine, implementation }
@@ -93,6 +96,7 @@ async function openEngine(runtime: NodeRuntime, directory: DataDirectory | undef
   if (!engine.supports.durable)
     throw invalid('it is not durable, but the node has a data directory: set storage.engine = "memory"')
   if (implementation.name === 'custom') await directory.claimEngine('custom')
+
   if (directory.clusterId === undefined || (await engine.get('default', storeIdentKey)) !== undefined)
     return { engine, implementation }
   if (runtime.parts.engine === undefined)
@@ -115,6 +119,7 @@ async function openRaftLog(runtime: NodeRuntime, directory: DataDirectory | unde
     const reason = `the Raft log in ${directory!.path}/${name} was written by a different log engine`
     throw new CompositionError('part raftLog', reason)
   }
+
   let name: string = customLogDirectory
   const logContext = await directoryContext(runtime, 'raftLog', directory && `${directory.path}/${name}`)
   const raftLog = await createPart(parts, 'raftLog', Object.assign(logContext, codecs), async () => {
@@ -131,6 +136,7 @@ async function openRaftLog(runtime: NodeRuntime, directory: DataDirectory | unde
       config,
     )
   })
+
   if (name === customLogDirectory) rejectIfLogIn(raftEngineDirectory, raftDbDirectory)
   if (directory !== undefined && !raftLog.supports.durable)
     throw new CompositionError('part raftLog', 'it is not durable, so a restart would keep the data but lose the log')
