@@ -111,6 +111,7 @@ export class EtcdHistory {
     const revision = this.#revision + 1
     const json: RecordJson = events.map(({ key, previous }) => [toHex(key), previous ? entryJson(previous) : null])
     const sizeBytes = recordBytes(json)
+
     let dropCount = Math.max(0, this.#revisions.length + 1 - maxRevisionCount)
     let excessBytes = this.#sizeBytes + sizeBytes - maxHistoryBytes
     for (let index = 0; index < this.#revisions.length && excessBytes > 0; index++) {
@@ -118,6 +119,7 @@ export class EtcdHistory {
       dropCount = Math.max(dropCount, index + 1)
     }
     const drop = this.#prepareDrop(dropCount)
+
     const record = sizeBytes > maxStoredRecordBytes ? undefined : encodeJson(json)
     return {
       changes: [

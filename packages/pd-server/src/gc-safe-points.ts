@@ -207,12 +207,14 @@ export class GcSafePoints {
         if (serviceId === gcWorkerServiceId) throw invalidServiceError(serviceId, 'its safe point cannot be removed')
         staged.delete(serviceId)
       }
+
       if (!staged.has(gcWorkerServiceId)) {
         // A barrier may be in the future. If GC's safe point started there, no service could set a valid one.
         const lowest = minServiceSafePoint(staged)?.safePoint ?? 0n
         const safePoint = physicalMs(lowest) > this.#deps.unixMs() ? this.#gcSafePoint : lowest
         staged.set(gcWorkerServiceId, { serviceId: gcWorkerServiceId, safePoint, expiresAt: neverExpires })
       }
+
       if (ttlSeconds > 0n && safePoint >= minServiceSafePoint(staged)!.safePoint) {
         const expiresAt = expiryAfter(ttlSeconds, now)
         if (serviceId === gcWorkerServiceId && expiresAt !== neverExpires) {
@@ -225,6 +227,7 @@ export class GcSafePoints {
           ...(this.#deps.isTimeStale && { pendingTtlSeconds: ttlSeconds }),
         })
       }
+
       if (serviceId === gcWorkerServiceId && caller !== builtInGcCaller && safePoint > 0n)
         await this.#saveExternal(true)
       await this.#saveServiceSafePoints(staged)

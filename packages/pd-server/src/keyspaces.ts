@@ -129,11 +129,13 @@ export class Keyspaces {
       isExactObject({ name: is.string, id: is.optional(is.numeric), config: is.optional(isConfig) }),
     )
     const { name, id, config = {} } = keyspace
+
     return this.#deps.queue.run(async () => {
       checkKeyspaceName(name)
       checkConfig(config)
       if (this.byName(name) !== undefined) throw keyspaceExistsError(name)
       if (this.#byId.size >= maxKeyspaces) throw pdLimitError('keyspaces', maxKeyspaces, maxKeyspaces + 1)
+
       const createdAt = this.#unixSeconds()
       const created: Keyspace = {
         id: id === undefined ? this.#nextFreeId() : this.#checkIdAvailable(id),
@@ -179,14 +181,17 @@ export class Keyspaces {
   ): Promise<Keyspace> {
     checkArgument('changes', changes, isConfigChange)
     checkArgument('expected', expected, isConfigChange)
+
     return this.#deps.queue.run(async () => {
       const old = this.#getOrThrow(id)
       if (old.state !== 'enabled' && old.state !== 'disabled')
         throw keyspaceStateError(old.name, old.state, 'change its config')
+
       const config = new Map(Object.entries(old.config))
       for (const [key, value] of expected) {
         if (config.get(key) !== value) throw keyspaceConfigConflictError(key, value, config.get(key))
       }
+
       for (const [key, value] of changes) {
         if (value === undefined) config.delete(key)
         else config.set(key, value)

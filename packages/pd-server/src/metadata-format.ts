@@ -93,6 +93,7 @@ export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetada
   const snapshotEnd = headerBytes + snapshotBytes
   let offset = headerBytes
   let sequence = 0n
+
   while (offset < file.length) {
     const end = recordEnd(file, offset, sequence + 1n)
     if (end === undefined) {
@@ -114,6 +115,7 @@ export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetada
       }
       break
     }
+
     readChanges(path, file, offset + recordHeaderBytes, end, (key, value) => {
       if (value === undefined) state.delete(key)
       else state.set(key, value)
@@ -121,6 +123,7 @@ export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetada
     sequence += 1n
     offset = end
   }
+
   if (offset < snapshotEnd) throw metadataCorruptionError(path, offset, 'the snapshot is truncated')
   return { state, sequence, validBytes: offset, snapshotBytes }
 }
@@ -205,6 +208,7 @@ function readChanges(
     const keyEnd = keyStart <= end ? keyStart + view.getUint16(offset + 1, true) : Number.POSITIVE_INFINITY
     if (keyEnd > end) throw metadataCorruptionError(path, offset, 'a change runs past the end of its record')
     const key = decodeKey(path, file, keyStart, keyEnd)
+
     if (op === opDelete) {
       onChange(key, undefined)
       offset = keyEnd

@@ -61,12 +61,14 @@ export async function readSurvivingMetadata(
   const path = `${directory}/${metadataFileName}`
   const entries = (await readMetadataFile(fs, path))?.state
   if (!entries?.has(metadataKeys.clusterId)) return undefined
+
   const source = entrySource(path, entries)
   let { term, index } = readApplyState(source)
   for (const entry of logEngine === undefined || index === 0 ? [] : await readUnappliedChanges(logEngine, index)) {
     ;({ term, index } = entry)
     for (const { key, value } of entry.changes) value === undefined ? entries.delete(key) : entries.set(key, value)
   }
+
   const values = new PersistedValues(source)
   return {
     clusterId: values.decimal(metadataKeys.clusterId)!,

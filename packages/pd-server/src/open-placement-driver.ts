@@ -31,6 +31,7 @@ export async function openPlacementDriver(
   const { directory, rewriteAfterBytes = defaultRewriteAfterBytes } = options
   await createDurableDirectory(fs, directory)
   const lock = await fs.lock(`${directory}/LOCK`)
+
   let metadata: MetadataStore | undefined
   try {
     metadata = await MetadataStore.open(fs, { directory, rewriteAfterBytes, onPoisoned: deps.onStorageFailed })
@@ -39,6 +40,7 @@ export async function openPlacementDriver(
         'PD_GROUP_DIRECTORY',
         `${directory} belongs to a member of a multi-member PD: open it as a PlacementDriverMember`,
       )
+
     if (metadata.get(metadataKeys.clusterId) === undefined && metadata.entries('').length === 0) {
       // Write these in one commit, so that a file that has only some of them is known to be corrupted.
       await metadata.commit([
@@ -48,6 +50,7 @@ export async function openPlacementDriver(
         { key: metadataKeys.tsoWindowEnd, value: encodeDecimal(0) },
       ])
     }
+
     const store = metadata
     const releaseStorage = async () => {
       await store.close()

@@ -234,6 +234,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.startedAtMs = clock.unixMs()
     const servingTime = new ServingTime(clock, holdsLease)
     this.servingTime = servingTime
+
     const values = new PersistedValues(metadata)
     this.settings = new PersistOptions({ metadata, values, queue: this.#queue, clock }, options.placement ?? {})
     this.id = values.required(metadataKeys.clusterId, values.decimal(metadataKeys.clusterId))
@@ -243,6 +244,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       (() => [
         { id: Number(this.memberId), name: this.name, address: addressOfMember(this), isVoter: true, state: 'up' },
       ])
+
     const savedIdEnd = values.required(metadataKeys.idWindowEnd, values.safeInteger(metadataKeys.idWindowEnd))
     this.#ids = new IdAllocator(savedIdEnd, (end) =>
       metadata.commit([{ key: metadataKeys.idWindowEnd, value: encodeDecimal(end) }]),
@@ -251,6 +253,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     const reading = savedClockReading(values)
     this.previousStaleTimeMs = reading?.isStale && reading.timeMs
     this.#tso = openTso(deps, metadata, { isFailover, ignoresWallClock })
+
     this.#regionSaver = new RegionSaver(metadata, clock)
     this.etcd = new EtcdKv({ servingTime, random: deps.random, metadata, values, queue: this.#queue })
     this.records = etcdRecords(this.etcd)
@@ -262,6 +265,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       unixMs: () => this.#tso.unixMs(),
       isTimeStale: ignoresWallClock,
     })
+
     this.#cluster = new ClusterRegistry({
       metadata,
       values,
@@ -274,6 +278,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       mayHaveUnlistedPeers: (id) => this.#mayHaveUnlistedPeers(id),
       pdConfig: () => this.placement,
     })
+
     this.rules = new RuleManager({
       clock,
       metadata,
@@ -284,6 +289,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       onChange: (startKey) => this.coordinator.patrol.seek(startKey),
     })
     this.regionLabels = new RegionLabeler({ clock, metadata, values, queue: this.#queue })
+
     this.unsafeRecovery = new UnsafeRecoveryController({
       clock,
       regions: this.#regions,
@@ -297,6 +303,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       replaceRegions: (regions) => this.#replaceRegions(regions),
       cancelOperators: () => this.coordinator.cancelAll('unsafe recovery has started'),
     })
+
     this.coordinator = new Coordinator(
       {
         ...deps,
@@ -320,6 +327,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       },
       this.settings,
     )
+
     this.keyspaces = new Keyspaces({
       clock,
       values,
@@ -329,12 +337,14 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       onBoundariesAdded: (startKey) => this.coordinator.patrol.seek(startKey),
     })
     this.keyVisualizer = new KeyVisualizer({ clock, metadata }, options.keyVisualizer ?? defaultKeyVisualizerOptions)
+
     for (const region of values.decodeAll(metadataKeys.regionPrefix, decodeRegion)) this.#regions.restore(region)
     this.#heartbeatCounter = telemetry.counter({
       name: 'pd_scheduler_region_heartbeat',
       help: 'Region heartbeats by leader store and outcome.',
       labels: ['store', 'type', 'status'],
     })
+
     this.etcd.leases.start()
     watchTidbServers(this.etcd, ({ address, version }) => {
       // If this fails, the registration itself keeps built-in GC away, and the next leader tries again.
@@ -722,6 +732,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     if (!Number.isInteger(count) || count < 1 || count > maxSplitCount) {
       throw invalidCountError('split', count, maxSplitCount)
     }
+
     const cached = this.regions.byKey(region.startKey)?.region
     if (cached === undefined) throw unknownRegionError(region.id)
     if (region.epoch.version < cached.epoch.version || region.epoch.confVer < cached.epoch.confVer) {
@@ -733,6 +744,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
         'the split request has an older epoch',
       )
     }
+
     const idsPerRegion = 1 + region.peers.length
     const firstId = await this.#ids.allocate(count * idsPerRegion)
     const splitIds = Array.from({ length: count }, (_, index): SplitIds => {

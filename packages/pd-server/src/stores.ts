@@ -91,6 +91,7 @@ export class StoresInfo {
     if (!(incoming.id > 0)) throw invalidStoreError(incoming.id, 'the store id is zero')
     const existing = this.#records.get(incoming.id)?.meta
     if (existing?.state === 'tombstone') throw storeTombstoneError(incoming.id)
+
     const version = parseVersion(incoming.version)
     if (version === undefined) throw invalidStoreError(incoming.id, `"${incoming.version}" is not a semantic version`)
     if (clusterVersion !== undefined && !isCompatibleVersion(clusterVersion, version)) {
@@ -99,6 +100,7 @@ export class StoresInfo {
         `version "${incoming.version}" is older than the cluster version ${releaseSeries(clusterVersion)}: check server.advertise-version, or lower PD's cluster-version`,
       )
     }
+
     const newAddresses = addressesOf(incoming).filter(
       (address) => !existing || !addressesOf(existing).includes(address),
     )
@@ -113,6 +115,7 @@ export class StoresInfo {
             `another server.advertise-addr; if store ${meta.id} is permanently lost, remove it first: DELETE /pd/api/v1/store/${meta.id}?force=true`,
         )
     }
+
     return {
       ...incoming,
       state: existing?.state ?? incoming.state,

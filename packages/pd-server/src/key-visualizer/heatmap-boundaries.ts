@@ -68,6 +68,7 @@ export class HeatmapBoundaries {
       next.push({ key, sinceVersion: version, untilVersion: openEnded })
       isChanged = true
     }
+
     for (const boundary of this.#boundaries) {
       // An unchanged key is usually the same object as in the previous layout, which avoids a byte comparison.
       if (boundary.key === startKeys[index] && boundary.untilVersion === openEnded) {
@@ -86,6 +87,7 @@ export class HeatmapBoundaries {
       }
     }
     while (index < startKeys.length) add(startKeys[index++]!)
+
     if (!isChanged) return
     this.#boundaries = next
     this.#version = version

@@ -110,11 +110,13 @@ export class HeatmapRows {
     const sharedRows = this.#rows.filter(({ hottestRegion }) => hottestRegion !== undefined)
     sharedRows.sort((left, right) => right.hottestRegion!.bytes - left.hottestRegion!.bytes)
     if (sharedRows.length === 0) return
+
     const coldPairs = this.#rows.slice(1).map((row, previousIndex) => {
       const neighbor = this.#rows[previousIndex]!
       return { row, neighbor, weight: row.weight + neighbor.weight }
     })
     coldPairs.sort((left, right) => left.weight - right.weight)
+
     const reservedRows = new Set(sharedRows.slice(0, maxSplitsPerColumn))
     let pairIndex = 0
     for (const { hottestRegion } of [...reservedRows]) {
@@ -127,9 +129,11 @@ export class HeatmapRows {
         rowsToMerge.push(pair.row)
       }
       if (rowsToMerge.length < 2) break
+
       for (const row of rowsToMerge) this.#mergeWithPrevious(this.#rows.indexOf(row))
       this.#alignRowsToRange(hottestRegion!)
     }
+
     for (const row of this.#rows) row.hottestRegion = undefined
   }
 

@@ -107,6 +107,7 @@ function buildGrid(
 ): Grid {
   const versions = [...new Set(columns.map(({ layoutVersion }) => layoutVersion))]
   const used = boundaries.filter((boundary) => isInAnyVersion(boundary, versions))
+
   const keys = [startKey]
   const lines = used.map(({ key }) => {
     if (compareBytes(key, startKey) <= 0) return 0
@@ -114,6 +115,7 @@ function buildGrid(
     if (compareBytes(key, keys.at(-1)!) !== 0) keys.push(key)
     return keys.length - 1
   })
+
   return {
     keys,
     rowStartLines: (version) => {
@@ -148,6 +150,7 @@ export function mergeRows(sums: Float64Array, maxCount: number): Int32Array {
     })
     return row + 1
   }
+
   // Binary search for the smallest limit on the row weight that yields at most `maxCount` rows. Twenty steps give a
   // precision of one in a million.
   let low = 0

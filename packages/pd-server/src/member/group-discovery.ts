@@ -52,6 +52,7 @@ function nextDiscoveryStep(
     }
     return { type: 'join', address: leader === undefined ? address : addressOfMember(leader) }
   }
+
   const unresponsive = joinList.filter((address) => address !== selfAddress && !responses.has(address))
   if (unresponsive.length > 0) return { type: 'wait', reason: `${unresponsive.join(', ')} to respond` }
   for (const [address, { join: otherJoinList }] of responses) {
@@ -63,10 +64,12 @@ function nextDiscoveryStep(
       }
     }
   }
+
   const members = [self, ...[...responses.values()].map((response) => response.self)]
   const twice = members.find(({ name }, index) => members.findIndex((other) => other.name === name) < index)
   if (twice !== undefined)
     return { type: 'wait', reason: `the members to have different names; two are named ${twice.name}` }
+
   if (ownClusterId !== undefined) return { type: 'create', members: [self] }
   if (selfAddress !== joinList[0]) return { type: 'wait', reason: `${joinList[0]} to create the cluster` }
   return { type: 'create', members }

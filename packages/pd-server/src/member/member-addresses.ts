@@ -61,18 +61,21 @@ export class MemberAddresses {
     )
     if (id === this.#deps.self.id) return oldAddress
     if (this.#verifying.has(id)) throw unconfirmed
+
     this.#verifying.add(id)
     try {
       const lastConfirmation = this.#recent.get(id)
       const [atOld, atNew] = await Promise.all(
         [oldAddress, newAddress].map((address) => describeMember(this.#deps.rpc, address, this.#timeoutMs)),
       )
+
       // Both addresses may lead to the same process, for example if its host name has replaced its IP address.
       if (atOld?.self.id === id && addressOfMember(atOld.self) !== newAddress) return oldAddress
       const isSameCluster = atNew?.cluster === this.#deps.clusterId() || (mayBeEmpty && atNew?.cluster === undefined)
       const isAtNew = atNew?.self.id === id && addressOfMember(atNew.self) === newAddress && isSameCluster
       // A member that is too busy to respond in time may still have sent a message meanwhile.
       if (!isAtNew || this.#recent.get(id) !== lastConfirmation) throw unconfirmed
+
       this.#remember(info)
       return undefined
     } finally {

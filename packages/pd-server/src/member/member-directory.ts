@@ -60,10 +60,12 @@ export async function openMemberDirectory(
   const { directory } = options
   await createDurableDirectory(fs, directory)
   const lock = await fs.lock(`${directory}/LOCK`)
+
   let store: MetadataStore | undefined
   try {
     if ((await fs.stat(`${directory}/${outdatedFileName}`)) !== undefined)
       throw memberLogError('an earlier run has found that', 'outdated')
+
     store = await MetadataStore.open(fs, options)
     const isNew = store.entries('').length === 0
     if (isNew) {
@@ -72,6 +74,7 @@ export async function openMemberDirectory(
         { key: groupKeys.applyState, value: encodeApplyState(emptyApplyState) },
       ])
     }
+
     const values = new PersistedValues(store)
     const kind = isNew ? 'new' : isMemberStore(store) ? 'member' : 'standalone'
     if (kind === 'standalone') values.required(metadataKeys.clusterId, values.decimal(metadataKeys.clusterId))
@@ -106,6 +109,7 @@ export async function createGroup(
 ): Promise<void> {
   const applyState = bootstrapApplyState(voters.map(({ id }) => id))
   await MemberRaftLog.create(logEngine, applyState)
+
   const clusterInitChanges: MetadataChange[] =
     store.get(metadataKeys.clusterId) !== undefined
       ? []

@@ -117,9 +117,11 @@ export class MemberNode {
     this.#lease = new LeaderLease(clock, leaseMs)
     this.followers = new FollowerMonitor(electionTicks)
     this.#writes = new InflightWrites(clock, (error) => this.#fail(error))
+
     const isSoleVoter = applyState.confState.voters.length === 1 && applyState.confState.voters[0] === id
     this.#voteGuard = new RestartVoteGuard(startup === 'restored' && !isSoleVoter ? electionTicks : 0)
     this.#heldTicks = startup === 'restored' && !isSoleVoter ? Math.ceil((maxLeaseMs - leaseMs) / tickMs) : 0
+
     this.#node = new AsyncReadyNode(
       { storage: log.storage, confChangeCodec: eraftConfChangeCodec, random },
       {
@@ -135,6 +137,7 @@ export class MemberNode {
         takeBuffers: true,
       },
     )
+
     // Campaign immediately if there can be no other leader.
     if (isSoleVoter || startup === 'creator') this.#node.campaign()
     this.#schedulePoll()
@@ -212,6 +215,7 @@ export class MemberNode {
     if (this.#isStopped || message.type === 'propose' || !this.#voteGuard.allows(message)) return
     // The snapshot data is passed separately from the snapshot message. Drop a message that comes without its data.
     if (message.type === 'snapshot' && entries === undefined) return
+
     if (message.type === 'heartbeat-response' || message.type === 'append-response')
       this.followers.onResponse(message.from)
     const wasSnapshotPending = this.#node.pendingSnapshot?.index === message.snapshot?.index
@@ -223,6 +227,7 @@ export class MemberNode {
       // The sender is unknown because the two members have not yet applied the same membership changes.
       else if (!(error instanceof RaftError && error.code === 'RAFT_PEER_NOT_FOUND')) throw error
     }
+
     const pendingSnapshot = this.#node.pendingSnapshot
     if (
       entries !== undefined &&
@@ -350,11 +355,13 @@ export class MemberNode {
     for (const { context } of readStates) this.#lease.confirmRenewal(context, this.#node.term)
     if (readStates.length > 0) this.#deps.onChange()
     this.#send(messages)
+
     if (snapshot !== undefined) {
       this.#isRestoring = true
       this.#writes.add(this.#restore(ready, snapshot))
       return
     }
+
     const pending: PendingReady = { ready, isDurable: false }
     this.#unpersisted.push(pending)
     const { clock, log, onLogSynced } = this.#deps
@@ -362,6 +369,7 @@ export class MemberNode {
     const timedIndex = this.#node.role === 'leader' ? ready.entries.at(-1)?.index : undefined
     if (timedIndex !== undefined) this.disk.onWriteStarted(timedIndex, startedAt)
     if (ready.hardState !== undefined) this.disk.onCommitted(ready.hardState.commit, startedAt)
+
     const written = log.write(ready)
     const onWritten = () => {
       if (timedIndex !== undefined) this.disk.onWritten(timedIndex, clock.now())
@@ -370,6 +378,7 @@ export class MemberNode {
     }
     if (written === undefined) this.#onPersisted(pending)
     else this.#writes.add(written.then(onWritten))
+
     for (const entry of committedEntries) this.#writes.add(this.#apply(entry))
   }
 

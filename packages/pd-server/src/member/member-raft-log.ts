@@ -91,6 +91,7 @@ export class MemberRaftLog {
         `the log has entries ${base.index + 1} to ${lastIndex}, but the applied index of the metadata is ${applyState.index}`,
       )
     }
+
     const storage = new OnDemandSnapshotStorage(
       { ...base, confState: applyState.confState, data: new Uint8Array(0) },
       takeSnapshot,
@@ -104,6 +105,7 @@ export class MemberRaftLog {
         `entry ${applyState.index} has term ${storage.term(applyState.index)}, but was applied with term ${applyState.term}`,
       )
     }
+
     const commit = Math.min(lastIndex, Math.max(state.commit, applyState.index))
     storage.setHardState({ term: Math.max(state.term, applyState.term), vote: state.vote, commit })
     return new MemberRaftLog(engine, state, storage)

@@ -182,6 +182,7 @@ export class MemberTransport {
     const violation = isMemberInfo(from)
     if (violation !== undefined)
       throw new RpcStatusError(rpcStatus.invalidArgument, `from${violation.path} ${violation.reason}`)
+
     if (cluster === ownClusterId && rebuiltAtMs < (this.#rebuiltAtMs ?? 0)) return { isRemoved: true }
     if (to !== self.id) {
       throw new RpcStatusError(rpcStatus.notFound, `the request is for member ${to}, but this is member ${self.id}`)
@@ -196,10 +197,12 @@ export class MemberTransport {
     // was created, which has the member's cluster id and member id but not its vote or its Raft log.
     if (!isMemberStore(store))
       throw new RpcStatusError(rpcStatus.failedPrecondition, 'this node has not joined a PD group yet')
+
     const former = formerMembership(store, from)
     if (former === 'removed') return handle(true)
     // Its messages still count, because it may have rejoined in an entry that this member has not applied.
     if (former === 'replaced') return { ...handle(false), isReplaced: true }
+
     if (addresses.tryAccept(from)) return handle(false)
     return addresses
       .verifyMove(from, { mayBeEmpty: false })

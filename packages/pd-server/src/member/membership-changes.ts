@@ -104,6 +104,7 @@ export class MembershipChanges {
     const all = members()
     const learner = all.find(({ id, isVoter }) => !isVoter && this.#hasCaughtUp(id))
     if (learner === undefined) return
+
     const replaced = all.filter(
       ({ id, ...other }) => id !== learner.id && addressOfMember(other) === addressOfMember(learner),
     )
@@ -111,6 +112,7 @@ export class MembershipChanges {
       { type: 'add-node', nodeId: learner.id },
       ...replaced.map(({ id }): ConfChangeSingle => ({ type: 'remove-node', nodeId: id })),
     ]
+
     this.#isPromoting = true
     try {
       await node.proposeConfChange(

@@ -150,6 +150,7 @@ export class PlacementDriverMember {
     this.failed = new Promise((resolve) => {
       this.#resolveFailed = resolve
     })
+
     const timeoutMs = this.#electionTimeoutMs
     const clusterId = () => this.clusterId?.toString()
     const onRejected = ({ activeAt, isReplaced }: MemberResponse) => {
@@ -158,6 +159,7 @@ export class PlacementDriverMember {
         activeAt === undefined ? memberRemovedError(this.self.id) : duplicateMemberError(this.self.id, activeAt),
       )
     }
+
     this.#addresses = new MemberAddresses(
       { rpc: deps.rpc, self: this.self, findMember: (id) => this.#findMember(id), clusterId },
       { timeoutMs },
@@ -175,6 +177,7 @@ export class PlacementDriverMember {
       },
       { timeoutMs, leaseMs: this.#timing.leaseMs },
     )
+
     this.#discovery = new GroupDiscovery(
       {
         rpc: deps.rpc,
@@ -389,6 +392,7 @@ export class PlacementDriverMember {
     const { store } = this.#directory
     const applyState = readApplyState(store)
     const log = await MemberRaftLog.open(logEngine, applyState, () => this.#transport.takeSnapshot())
+
     const syncs = this.#deps.telemetry.histogram({
       name: 'etcd_disk_wal_fsync_duration_seconds',
       help: "Duration of a synced write to the PD member's Raft log",
@@ -408,6 +412,7 @@ export class PlacementDriverMember {
       },
       { id: this.self.id, ...this.#timing, startup },
     )
+
     this.#membershipChanges = new MembershipChanges({
       node: this.#node,
       self: this.self.id,
@@ -425,6 +430,7 @@ export class PlacementDriverMember {
       },
       { timeoutMs: 2 * this.#electionTimeoutMs },
     )
+
     this.#refresh()
   }
 

@@ -40,6 +40,7 @@ export async function sendSnapshot(
     const call = rpc.unary(address, memberMethods.snapshot, request, { timeoutMs })
     if (isPromise(call)) await call
   }
+
   let changes: MetadataChange[] = []
   let bytes = 0
   for (const [key, value] of entries) {

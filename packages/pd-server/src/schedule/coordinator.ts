@@ -121,6 +121,7 @@ export class Coordinator {
     this.#settings = settings
     this.#startedAt = clock.now()
     this.#lastRoundAt = this.#startedAt
+
     this.flows = new RegionFlows(() => regions.count)
     this.operators = new OperatorController(telemetry)
     this.checkers = new CheckerController(clock)
@@ -130,6 +131,7 @@ export class Coordinator {
       const record = stores.get(id)
       return record === undefined ? 0 : storeLimit(record, limitType, settings.current)
     })
+
     this.#view = new LiveClusterView(
       {
         clock,
@@ -148,6 +150,7 @@ export class Coordinator {
       },
       settings,
     )
+
     this.#checkerEventCounter = telemetry.counter({
       name: 'pd_checker_event_count',
       help: 'Regions that needed an operator, by checker and outcome.',
@@ -158,6 +161,7 @@ export class Coordinator {
       help: 'Store limit tokens consumed by adding and removing replicas. A large replica costs 1000.',
       labels: ['store', 'limit_type'],
     })
+
     this.schedulers = new SchedulerSet({
       ...deps,
       view: this.#view,
@@ -431,10 +435,12 @@ export class Coordinator {
    */
   #tryStart(plans: readonly OperatorPlan[]): boolean {
     if (!plans.every((plan) => this.#isWithinStoreLimits(plan))) return false
+
     const counts = plans.map((plan) => storesNeedingPeers(plan).length)
     const count = counts.reduce((sum, each) => sum + each, 0)
     const allocatedId = count === 0 ? 0 : this.#deps.ids.tryAllocate(count)
     if (allocatedId !== undefined) return this.#start(plans, allocatedId)
+
     for (const { state, kind } of plans) this.#view.reserve(state.region.id, kind)
     const release = () => {
       for (const { state } of plans) this.#view.release(state.region.id)
@@ -467,6 +473,7 @@ export class Coordinator {
   #start(plans: readonly OperatorPlan[], firstId: PeerId): boolean {
     const { clock, isHalted } = this.#deps
     if (isHalted()) return false
+
     const now = clock.now()
     const useJointConsensus = this.#settings.current.enableJointConsensus && this.#deps.supportsJointConsensus()
     let nextId = firstId
@@ -475,11 +482,13 @@ export class Coordinator {
       return new Operator(plan, buildSteps(plan, ids, useJointConsensus), now, clock.unixMs())
     })
     if (operators.some(({ steps }) => steps.length === 0)) return false
+
     const [source, target] = operators
     if (source !== undefined && target !== undefined) {
       source.partner = target
       target.partner = source
     }
+
     for (const operator of operators) {
       this.#consumeStoreLimits(operator, now)
       this.operators.start(operator)

@@ -97,6 +97,7 @@ export function openLocalHeartbeats(
     isScheduled = false
     for (const operator of queue.splice(0)) if (!isClosed && !stream.isReplaced) onOperator(operator)
   }
+
   const stream = streams.open(storeId, (operator) => {
     if (queue.length >= maxQueuedSteps) return false
     queue.push(operator)
@@ -104,6 +105,7 @@ export function openLocalHeartbeats(
     isScheduled = true
     return true
   })
+
   return {
     async report(heartbeat) {
       if (isClosed) throw new ClosedError('region heartbeats')

@@ -178,6 +178,7 @@ export class LiveClusterView implements ClusterView {
     const isLeaderRejected = this.config.rejectLeaderLabels.some(
       ({ key, value }) => labelValue(meta.labels, key) === value,
     )
+
     const view: StoreView = {
       id: meta.id,
       labels: meta.labels,

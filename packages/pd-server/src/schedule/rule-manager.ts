@@ -122,6 +122,7 @@ export class RuleManager {
     const keys = new Set([...before.rules.keys(), ...rules.keys()])
     const changed = [...keys].filter((key) => before.rules.get(key) !== rules.get(key))
     const isDefaultRemoved = !rules.has(defaultKey)
+
     const changes = changed.map((key): MetadataChange => {
       const rule = rules.get(key)
       const removed: RemovedRule | undefined = key === defaultKey ? { isRemoved: true } : undefined
@@ -135,6 +136,7 @@ export class RuleManager {
       changes.push({ key: metadataKeys.ruleGroup(id), value: group && encodeJson(groupJson(group)) })
     }
     if (changes.length > 0) await this.#deps.metadata.commit(changes)
+
     this.#persisted = { rules, groups: requested.groups }
     this.#isDefaultRemoved = isDefaultRemoved
     this.#effective = undefined

@@ -86,6 +86,7 @@ export class SchedulerController {
     this.#scheduler = scheduler
     this.#onChange = onChange
     this.#dueAt = clock.now()
+
     this.#eventCounter = telemetry.counter({
       name: 'pd_scheduler_event_count',
       help: 'Scheduler runs by scheduler and outcome.',
@@ -180,6 +181,7 @@ export class SchedulerController {
       return blockedPollIntervalMs
     }
     this.#statusGauge.set(1, name, 'allow')
+
     const { limitKey, limit, runningCount, freeSlots } = this.#deps.quotaOf(kind, maxRunning)
     if (freeSlots <= 0) {
       const pendingSuffix = this.#pendingOperatorCount > 0 ? `; ${this.#pendingOperatorCount} operators pending` : ''
@@ -188,6 +190,7 @@ export class SchedulerController {
       this.#setStatus('pending', limit === 0 ? `${limitKey} is 0` : `${limitMessage}${pendingSuffix}`)
       return this.#hasFixedInterval ? this.#nextRunMs : blockedPollIntervalMs
     }
+
     const result = this.#scheduler.plan(view, {
       now: clock.now(),
       freeSlots,
@@ -200,6 +203,7 @@ export class SchedulerController {
     if (result.hasScanned ?? true) this.#eventCounter.add(1, name, 'schedule')
     this.#hasFixedInterval = result.hasFixedInterval ?? false
     this.#nextRunMs = result.nextRunMs
+
     const startedCount = result.plans.filter((plan) => this.#deps.start(plan)).length
     this.#eventCounter.add(1, name, result.hasFailed ? 'failed' : startedCount > 0 ? 'new-operator' : 'skip')
     this.#recordResult(result, startedCount)

@@ -46,13 +46,16 @@ export async function updateClusterMetrics(pd: EmbeddedPlacementDriver, telemetr
     'type',
     'severity',
   )
+
   const found = findClusterProblems(pd)
   for (const [type, [severity]] of Object.entries(problemTypes))
     problems.set(Number(found.some((problem) => problem.type === type)), type, severity)
   gauge('stratakv_pd_clock_offset_seconds', "How far PD's time is ahead of its wall clock").set(pd.clockOffsetMs / 1000)
+
   const records = pd.storeRecords({ includeTombstones: true })
   for (const [type, value] of Object.entries(clusterStatus(pd, records))) cluster.set(value, type)
   for (const [type, value] of Object.entries(await regionsStatus(pd))) regions.set(value, type)
+
   const hot = (['read', 'write'] as const).map((kind) => [kind, hotRegions(pd, kind)] as const)
   for (const record of records) {
     const { id, address } = record.meta

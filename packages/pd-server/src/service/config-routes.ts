@@ -228,6 +228,7 @@ function rejectIfTtlActive(pd: EmbeddedPlacementDriver, changes: Partial<PdConfi
  */
 function rejectIfRulesConflict(pd: EmbeddedPlacementDriver, changes: Partial<PdConfig>): void {
   if (!pd.placement.enablePlacementRules) return
+
   const hasTiFlash = pd
     .storeRecords({ includeTombstones: false })
     .some(({ meta }) => labelValue(meta.labels, 'engine') === 'tiflash')
@@ -235,12 +236,14 @@ function rejectIfRulesConflict(pd: EmbeddedPlacementDriver, changes: Partial<PdC
     // TiFlash replicas exist only because of rules. Without rules they would all be removed.
     throw new HttpError(400, 'cannot disable placement rules with TiFlash nodes')
   }
+
   if ((changes.maxReplicas ?? 1) > 1 && pd.rules.set.rules.get(ruleKey('pd', 'default'))?.role === 'leader') {
     throw new HttpError(
       400,
       'max-replicas must be 1 while the placement rule pd/default has the role leader; change the rules instead',
     )
   }
+
   const mirroredOptions = ['maxReplicas', 'locationLabels', 'isolationLevel'] as const
   const ineffective = mirroredOptions.find(
     (name) => changes[name] !== undefined && String(changes[name]) !== String(pd.placement[name]),

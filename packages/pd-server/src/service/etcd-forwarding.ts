@@ -87,6 +87,7 @@ export class EtcdForwarder {
       if (this.#member.current === undefined) throw unavailable(notExecutedMessage)
       return runLocally()
     }
+
     while (clock.now() < deadline && !call.signal.aborted) {
       this.#checkRequiredLeader(call)
       const leader = this.#remoteLeader
@@ -118,17 +119,20 @@ export class EtcdForwarder {
     if (leader === undefined || client.metadata(forwarderHeader) !== undefined) throw unavailable('not leader')
     if (this.#streams.size >= maxStreamCount)
       throw unavailable(`this member already forwards ${maxStreamCount} streams: connect to another member`)
+
     const upstream = this.#deps.rpc.stream(addressOfMember(leader), method, {
       ...this.#callOptions,
       signal: client.signal,
     })
     const forwarded = { leader, cancel: () => upstream.cancel() }
     this.#streams.add(forwarded)
+
     client.onMessage((request) => {
       if (!upstream.write(request)) client.pause()
     })
     upstream.onDrain(() => client.resume())
     client.onHalfClose(() => upstream.halfClose())
+
     upstream.onMessage((response) => {
       if (!client.write(response)) upstream.pause()
     })

@@ -118,11 +118,13 @@ class WatchStream {
       this.#send({ watchId: noWatchId, created: true, canceled: true, cancelReason })
       return
     }
+
     let id = request.watchId
     if (id === 0) {
       while (this.#watchers.has(this.#nextId)) this.#nextId++
       id = this.#nextId++
     }
+
     this.#watchers.set(id, {
       id,
       startRevision,
@@ -139,6 +141,7 @@ class WatchStream {
     })
     this.#pending.add(this.#watchers.get(id)!)
     this.#context.watcherCount++
+
     if (progressNotify && this.#progressTimer === undefined) this.#scheduleProgress()
     this.#send({ watchId: id, created: true })
   }
@@ -205,6 +208,7 @@ class WatchStream {
           kv: current ? keyValueMessage(current) : KeyValue.create({ key, modRevision: revision }),
           prevKv: watcher.prevKv && previous ? keyValueMessage(previous) : undefined,
         }
+
         const eventBytes = entryBytes(event.kv) + entryBytes(event.prevKv)
         if (watcher.fragment && events.length > 0 && sizeBytes + eventBytes > maxEtcdRequestBytes) {
           this.#send({ watchId: watcher.id, events, fragment: true })
@@ -215,6 +219,7 @@ class WatchStream {
         sizeBytes += eventBytes
       }
     }
+
     if (events.length === 0) return
     watcher.isIdle = false
     this.#send({ watchId: watcher.id, events })

@@ -16,6 +16,7 @@ export function externalTimestampBindings(pd: EmbeddedPlacementDriver): MethodBi
       (await pd.records.read(recordName)).find(({ name }) => name === recordName) ?? {}
     return { timestamp: /^\d{1,20}$/.test(text) ? BigInt.asUintN(64, BigInt(text)) : 0n, revision }
   }
+
   const advance = async (timestamp: bigint) => {
     if (timestamp > (await pd.timestamps(1)))
       throw new HeaderError(ErrorType.INVALID_VALUE, `the external timestamp ${timestamp} is in the future`)
@@ -29,6 +30,7 @@ export function externalTimestampBindings(pd: EmbeddedPlacementDriver): MethodBi
     }
     return {}
   }
+
   return [
     bindCall(pd, pdMethods.getExternalTimestamp, GetExternalTimestampResponse, 'bootstrapped', async () => ({
       timestamp: (await read()).timestamp,

@@ -27,6 +27,7 @@ export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBindi
     /** Responses queued until the stream drains. */
     const pendingResponses: RegionHeartbeatResponse[] = []
     let binding: HeartbeatStream | undefined
+
     const reply = (message: RegionHeartbeatResponse): boolean => {
       // Some clients, such as PD's own heartbeat benchmark, never read responses, so the queue is bounded. Dropped
       // steps are resent if they are still needed.
@@ -45,6 +46,7 @@ export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBindi
         }),
       )
     }
+
     /**
      * Binds this stream to a store. Called before the heartbeat is handled, so that the stream receives the steps that
      * the heartbeat triggers.
@@ -56,11 +58,13 @@ export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBindi
         reply({ ...operatorToMessage(operator), header: responseHeader(pd) }),
       )
     }
+
     const end = () => {
       ended = true
       pendingResponses.length = 0
       binding?.close()
     }
+
     const receive = (request: RegionHeartbeatRequest) => {
       if (ended) return
       try {
@@ -86,6 +90,7 @@ export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBindi
         }
       }
     }
+
     stream.onMessage(receive)
     stream.onDrain(() => {
       isWriteBufferFull = false
@@ -118,6 +123,7 @@ export function reportBucketsBinding(pd: EmbeddedPlacementDriver): MethodBinding
         stream.fail(toStatusError(error))
       }
     }
+
     stream.onMessage(receive)
     stream.onHalfClose(() => {
       if (ended) return

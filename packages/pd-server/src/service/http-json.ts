@@ -33,6 +33,7 @@ export function storeJson(pd: EmbeddedPlacementDriver, record: StoreRecord): Jso
   const startSeconds = stats?.startTimestamp || meta.startTimestamp
   const uptimeMs = lastHeartbeatMs - startSeconds * 1000
   const leaderLoad = pd.placement.leaderSchedulePolicy === 'size' ? load.leaderSizeMiB : load.leaderCount
+
   return {
     store: {
       id: meta.id,
@@ -123,6 +124,7 @@ export function regionStatsJson(states: readonly RegionState[]): Json {
     }
     return store
   }
+
   for (const { region, leader, approximateSizeMiB: size, approximateKeyCount: keys } of states) {
     if (size <= 1) totals.empty++
     totals.size += size
@@ -140,6 +142,7 @@ export function regionStatsJson(states: readonly RegionState[]): Json {
       store.peerKeys += keys
     }
   }
+
   const byStore = (pick: (store: ReturnType<typeof statsOfStore>) => number): Json =>
     Object.fromEntries([...stores].map(([id, store]) => [id.toString(), pick(store)]))
   return {

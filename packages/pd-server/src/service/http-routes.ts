@@ -45,12 +45,14 @@ export function jsonApiHandler(routes: readonly Route[]): HttpHandler {
   return async ({ method, path: requestPath, query, search, body }) => {
     const path = pdPath(requestPath)
     if (path === undefined) return undefined
+
     const found = router.find(method, path)
     if (found === undefined) {
       const notAllowed = router.methodNotAllowed(path)
       if (notAllowed === undefined) return json(404, `no such path: ${requestPath}`)
       return { ...notAllowed, ...json(405, `method ${method} is not allowed for this path`) }
     }
+
     const parameter = (name: string) => found.params[name] ?? ''
     const bytes = (name: string) =>
       search === undefined

@@ -46,6 +46,7 @@ export function keyVisualizerRoutes(pd: EmbeddedPlacementDriver): Route[] {
         if (endKey.length > 0 && compareBytes(startKey, endKey) >= 0) {
           throw new HttpError(400, 'startkey must be before endkey')
         }
+
         const yieldIfDue = createYielder(pd.clock)
         const heatmapQuery = { startKey, endKey, fromMs: from * 1000, toMs: to * 1000, kinds, maxRowCount }
         return new RawJson(

@@ -25,6 +25,7 @@ export function keyspaceRoutes({ keyspaces }: EmbeddedPlacementDriver): Route[] 
     path: `/keyspaces${path}`,
     handle: (request) => withKeyspaceHttpErrors(() => handle(request)),
   })
+
   return [
     route('POST', '', async ({ body }) => {
       const { name, config } = parseJsonObjectBody(body)

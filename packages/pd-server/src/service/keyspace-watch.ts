@@ -28,6 +28,7 @@ export function watchKeyspacesBinding(
       pending.set(keyspace.id, keyspace)
       send()
     }
+
     const start = ({ header }: WatchKeyspacesRequest) => {
       try {
         checkForwarding(pd, stream)
@@ -38,10 +39,12 @@ export function watchKeyspacesBinding(
         return
       }
       if (stream.signal.aborted) return
+
       for (const keyspace of pd.keyspaces.all()) pending.set(keyspace.id, keyspace)
       unsubscribe = pd.keyspaces.subscribe(enqueue)
       send()
     }
+
     stream.onMessage(start)
     stream.onDrain(() => {
       isWriteBufferFull = false

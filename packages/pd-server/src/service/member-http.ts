@@ -84,6 +84,7 @@ function memberRoutes(member: PlacementDriverMember, { rpc }: MemberHttpDeps): R
     if (found === undefined) throw new HttpError(404, `not found, pd: ${name}`)
     return found
   }
+
   const health = { method: 'GET', path: '/health', handle: () => healthJson(member, rpc) } as const
   const ping = { method: 'GET', path: '/ping', handle: () => ({}) } as const
   const routes: Route[] = [

@@ -28,6 +28,7 @@ export function memberRoutes(pd: EmbeddedPlacementDriver): Route[] {
   const reject = () => {
     throw new HttpError(500, 'this is the only PD member, so it cannot transfer leadership or be removed')
   }
+
   return [
     {
       method: 'GET',

@@ -133,12 +133,14 @@ function startOperator(pd: EmbeddedPlacementDriver, request: JsonObject): boolea
       throw new HttpError(400, 'the two regions are not in the same keyspace')
     return coordinator.merge(source.region.id, target.region.id)
   }
+
   const state = findRegion(pd, request, 'region_id')
   const { id } = state.region
   const peerStores = storeIds(state.region.peers)
   const voterStores = storeIds(state.region.peers.filter(isVoter))
   const relocate = (voters: readonly StoreId[], leader?: StoreId, learners?: readonly StoreId[]) =>
     coordinator.relocate(id, `admin-${name}`, voters, leader, learners)
+
   switch (name) {
     case 'transfer-leader':
       return relocate(voterStores, requirePeerOn(voterStores, integerField(request, 'to_store_id')))

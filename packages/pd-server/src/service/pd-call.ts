@@ -65,6 +65,7 @@ export function bindCall<Req extends WithRequestHeader, Res extends WithResponse
     message.header = responseHeader(pd, toHeaderError(error))
     return message
   }
+
   return unary(method, (request, call) => {
     try {
       checkForwarding(pd, call)

@@ -26,6 +26,7 @@ export function regionLabelRoutes({ regionLabels, regions }: EmbeddedPlacementDr
     checkId(rule.id)
     return rule
   }
+
   return [
     { method: 'GET', path: '/config/region-label/rules', handle: () => regionLabels.all().map(regionLabelRuleJson) },
     {

@@ -30,6 +30,7 @@ export function regionBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
   const { routes } = pd
   const toResponse = (state: RegionState | undefined, needBuckets: boolean) =>
     state === undefined ? {} : regionFields(state, needBuckets)
+
   return [
     bindCall(pd, pdMethods.getRegion, GetRegionResponse, 'bootstrapped', ({ regionKey, needBuckets }) =>
       toResponse(routes.byKey(regionKey), needBuckets),
@@ -78,6 +79,7 @@ function scanRanges(
       throw new HeaderError(ErrorType.UNKNOWN, 'invalid key range: ranges must be ascending and must not overlap')
     }
     previousEnd = endKey
+
     const remainingLimit = limit === 0 ? 0 : limit - found.length
     if (limit > 0 && remainingLimit === 0) break
     // Of the regions already found, only the last can also overlap this range. Scan one extra region so that this
@@ -86,6 +88,7 @@ function scanRanges(
     const scanned = pd.routes.scan(startKey, endKey, remainingLimit === 0 ? 0 : remainingLimit + 1)
     const newRegions = scanned.filter((state) => state !== last)
     const taken = limit === 0 ? newRegions : newRegions.slice(0, remainingLimit)
+
     const isTruncated = limit > 0 && found.length + taken.length === limit
     if (containAll && !covers(scanned, startKey, endKey, isTruncated)) {
       throw new HeaderError(
@@ -127,6 +130,7 @@ function queryRegionBinding(pd: EmbeddedPlacementDriver): MethodBinding {
         stream.fail(toStatusError(error))
       }
     }
+
     stream.onMessage(receive)
     stream.onDrain(() => stream.resume())
     stream.onHalfClose(() => {

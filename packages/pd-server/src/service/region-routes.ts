@@ -14,6 +14,7 @@ export function regionRoutes(pd: EmbeddedPlacementDriver): Route[] {
   const { regions } = pd
   const allRegions = () => regions.scan(emptyKey, emptyKey, 0)
   const checks = regionChecks(pd)
+
   return [
     {
       method: 'GET',

@@ -30,6 +30,7 @@ export async function splitRegionsAt(
   for (;;) {
     const pendingKeys = keys.filter((key) => regionStartingAt(pd, key) === undefined)
     const keysByRegion = groupKeysByRegion(pd, pendingKeys)
+
     // After a split, the two regions send their heartbeats separately. Until both have arrived, some keys have no
     // known region.
     const isAwaitingHeartbeat = pendingKeys.some((key) => pd.regions.byKey(key) === undefined)
@@ -40,6 +41,7 @@ export async function splitRegionsAt(
       const ids = keys.map((key) => regionStartingAt(pd, key)).filter((id) => id !== undefined)
       return { ids: [...new Set(ids)], finishedPercentage: percentage(keys.length - pendingKeys.length, keys.length) }
     }
+
     // Request the splits again on each poll: a region that was just split may contain more split keys, and a region's
     // previous operator may have finished.
     for (const [id, regionKeys] of keysByRegion) pd.coordinator.split(id, 'use-keys', regionKeys)

@@ -52,6 +52,7 @@ export function ruleRoutes(pd: EmbeddedPlacementDriver): Route[] {
         return successMessage
       }),
   })
+
   return [
     get('/config/rules', () => sortedRules(rules.set).map(ruleJson)),
     change('POST', '/config/rules', putRules, 'Update rules successfully.'),

@@ -71,6 +71,7 @@ class TsoStream {
     this.#stream = stream
     this.#clock = clock
     this.#duration = duration
+
     stream.onMessage((request) => this.#receive(request))
     stream.onHalfClose(() => {
       this.#halfClosed = true
@@ -84,6 +85,7 @@ class TsoStream {
       this.#ended = true
       for (const { release } of this.#queue.splice(0)) release?.()
     })
+
     try {
       checkForwarding(pd, stream)
     } catch (error) {
@@ -119,6 +121,7 @@ class TsoStream {
       this.#fail(error)
       return
     }
+
     if (this.#paused && this.#queue.length < maxQueuedRequests / 2) {
       this.#paused = false
       this.#stream.resume()

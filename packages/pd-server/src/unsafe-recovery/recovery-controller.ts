@@ -91,6 +91,7 @@ export class UnsafeRecoveryController {
   start(failedStores: readonly StoreId[], options: UnsafeRecoveryOptions): void {
     checkArgument('failedStores', failedStores, is.arrayOf(is.unsigned))
     checkArgument('options', options, optionsCheck)
+
     const { clock, stores, cancelOperators } = this.#deps
     if (this.isRunning) throw new PdRequestError('PD_UNSAFE_RECOVERY', 'unsafe recovery is running')
     if (failedStores.length === 0) throw new PdRequestError('PD_UNSAFE_RECOVERY', 'no store specified')
@@ -101,6 +102,7 @@ export class UnsafeRecoveryController {
     )
     if (survivors.length === 0)
       throw new PdRequestError('PD_UNSAFE_RECOVERY', 'no store would remain: start a surviving store first')
+
     const now = clock.now()
     this.#run = {
       ...options,
@@ -181,6 +183,7 @@ export class UnsafeRecoveryController {
     const stage = nextStage(survivors, mayWait)
     if (stage.type === 'wait') return this.#forcePlans(run, [])
     if (stage.type === 'done') return this.#waitForLeaders(run, survivors.regions)
+
     if (stage.type === 'create empty region') {
       // The reports are not simultaneous, so a replica that was moving between two stores can be missing from one round.
       if (stage.holes.map(formatRange).join() !== run.lastHoles) return new Map()
@@ -189,6 +192,7 @@ export class UnsafeRecoveryController {
       run.createdRegions.push(...actions.map(describe))
       return this.#dispatch(run, stage.type, actions, describe, (own) => ({ creates: own.map(({ region }) => region) }))
     }
+
     if (stage.type === 'demote failed voter') {
       const { type, actions } = stage
       const describe = ({ regionId, peers }: (typeof actions)[number]) =>
@@ -197,6 +201,7 @@ export class UnsafeRecoveryController {
         demotes: own.map(({ regionId, peers }) => ({ regionId, peers })),
       }))
     }
+
     const { type, actions } = stage
     const plans = this.#dispatch(
       run,
@@ -280,6 +285,7 @@ export class UnsafeRecoveryController {
       const advice = stores && ` Stores ${stores} have an outdated copy, which may be deleted: export them first.`
       return `All data in ${formatRange(hole)}: no current replica survives, so it becomes an empty region.${advice}`
     })
+
     const recovered = unavailable.map(({ region, leader: { storeId, lastIndex, appliedIndex } }) => {
       const entries = `applied index ${appliedIndex}, ${lastIndex - appliedIndex} more entries will be committed`
       return `Region ${region.id} ${formatRange(region)} continues from store ${storeId}: ${entries}.`
@@ -288,6 +294,7 @@ export class UnsafeRecoveryController {
       .filter(({ region }) => isBehind(region))
       .map(({ region }) => `Recent writes to ${formatRange(region)}: its replica has missed a split or merge.`)
     const risk = `In ${unavailable.length} regions, the writes that reached only the failed stores, even acknowledged ones. A transaction may be partly lost.`
+
     return {
       changes: [
         `Stores ${run.failedStores.join(', ')} are removed for good and can never rejoin.`,
