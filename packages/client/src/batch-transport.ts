@@ -276,6 +276,7 @@ class BatchConnection {
       this.#stopTimer()
       return undefined
     }
+
     this.#stream = stream
     stream.onMessage((message) => {
       if (this.#stream === stream) this.#receive(message)

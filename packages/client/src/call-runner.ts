@@ -57,10 +57,12 @@ export class CallRunner {
     body: (scope: CallScope) => MaybePromise<T>,
   ): Promise<T> {
     if (this.#isClosed) return Promise.reject(new ClosedError('client'))
+
     const { clock, telemetry, scopes } = this.#deps
     const span = telemetry.span(kind.name)
     const startedAt = clock.now()
     const scope = scopes.open({ maxBackoffMs, signal })
+
     const succeed = (value: T): T => {
       if (scope.writeTurn !== undefined) this.#writeOrder.leave(scope.writeTurn)
       this.#durationSeconds.observe((clock.now() - startedAt) / 1000, kind.name)
@@ -74,6 +76,7 @@ export class CallRunner {
       span.end(reported)
       throw reported
     }
+
     let outcome: Promise<T>
     try {
       const result = body(scope)
@@ -81,6 +84,7 @@ export class CallRunner {
     } catch (error) {
       outcome = Promise.resolve(error).then(fail)
     }
+
     const pause = this.#deps.slice?.onCall(startedAt)
     return pause === undefined ? outcome : outcome.finally(() => pause)
   }

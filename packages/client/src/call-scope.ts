@@ -159,11 +159,13 @@ class CallScopeImpl implements CallScope {
         settle()
         reject(error)
       }
+
       if (this.signal?.aborted) fail(new CallAbortedError(this.signal.reason))
       response.then((value) => {
         settle()
         resolve(value)
       }, fail)
+
       // An embedded PD has usually responded already, and a timer would cost more than its response.
       void resolved.then(() => {
         if (isSettled) return
@@ -195,6 +197,7 @@ class CallScopeImpl implements CallScope {
     this.throwIfAborted()
     this.#factory.deps.checkRetryable?.()
     this.#options.checkRetryable?.(cause)
+
     const state = this.#getBackoffState()
     const remainingMs = this.#options.maxBackoffMs - state.usedMs
     if (remainingMs <= 0 || remainingMs < retryAfterMs) {
@@ -209,16 +212,19 @@ class CallScopeImpl implements CallScope {
       if (explanation !== undefined) error.message = `${explanation}: ${error.message}`
       throw error
     }
+
     const count = state.counts.get(kind) ?? 0
     const { random } = this.#factory.deps
     const desiredMs =
       retryAfterMs > 0 ? requestedBackoffMs(retryAfterMs, random) : backoffMs(backoffConfigs[kind], count, random)
     const waitMs = Math.min(remainingMs, desiredMs)
+
     state.usedMs += waitMs
     state.counts.set(kind, count + 1)
     state.history.push({ kind, waitMs, cause })
     if (state.history.length > maxHistoryLength) state.history.shift()
     this.#factory.backoffSeconds.observe(waitMs / 1000, kind)
+
     await this.#wait(waitMs)
     this.throwIfAborted()
   }

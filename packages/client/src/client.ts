@@ -292,6 +292,7 @@ function assembleClient(deps: ClientDeps, options: ClientOptions): TikvClient {
   })
   const sharesMessages = !rpc.supports.prefersBatching
   const slice = sharesMessages && deps.clock.immediate !== undefined ? new CallSlice(deps.clock) : undefined
+
   const dispatcher = new RegionDispatcher(
     { ...deps, transport },
     {
@@ -300,6 +301,7 @@ function assembleClient(deps: ClientDeps, options: ClientOptions): TikvClient {
       retriesDiskFull: options.retriesDiskFull,
     },
   )
+
   const callRunner = new CallRunner(
     { ...deps, scopes, slice },
     { name: 'tikv_client_rawkv_cmd_seconds', help: 'End-to-end latency of raw API calls.' },
@@ -309,6 +311,7 @@ function assembleClient(deps: ClientDeps, options: ClientOptions): TikvClient {
   const dispatcherFor = (mode: 'raw' | 'txn') =>
     keyspaceId === undefined ? dispatcher : new KeyspaceDispatcher(dispatcher, new KeyspaceCodec(mode, keyspaceId))
   const requests = { raw: dispatcherFor('raw'), txn: dispatcherFor('txn') }
+
   const txn = new TxnClient(
     {
       ...deps,
@@ -321,6 +324,7 @@ function assembleClient(deps: ClientDeps, options: ClientOptions): TikvClient {
     },
     options.txn,
   )
+
   const changes = new ChangesClient({
     ...deps,
     scopes,
@@ -334,6 +338,7 @@ function assembleClient(deps: ClientDeps, options: ClientOptions): TikvClient {
     timestamp: (callOptions) => txn.timestamp(callOptions),
     checkNotInFuture: (name, timestamp, signal) => txn.checkNotInFuture(name, timestamp, signal),
   })
+
   let isClosed = false
   /** For `gc`. It reaches the locks of all keyspaces. */
   let clusterClient: TikvClient | undefined
@@ -346,6 +351,7 @@ function assembleClient(deps: ClientDeps, options: ClientOptions): TikvClient {
     dispatcher.close()
     transport.close()
   }
+
   const client: TikvClient = {
     call: createCustomCaller(callRunner, requests, withDefaults(defaultRawClientOptions, options.raw)),
     raw: new RawClient(
@@ -402,6 +408,7 @@ function assembleClient(deps: ClientDeps, options: ClientOptions): TikvClient {
     close,
     [Symbol.asyncDispose]: close,
   }
+
   return withOrigin(client, () => ({
     cluster: { clientDeps: deps },
     keyspace: keyspace === '*' ? undefined : keyspace?.name,

@@ -25,6 +25,7 @@ export function createCustomCaller(
   ): Promise<Output> => {
     checkArgument('command', command, customCommandCheck)
     checkArgument('options', options, validCallOptions)
+
     const { name, kind = 'txn', isIdempotent = false, output } = command
     slab ??= new ByteSlab()
     const startKey = slab.copyArgument('key', key)
@@ -32,6 +33,7 @@ export function createCustomCaller(
     checkBytes('command.input.encode()', encoded)
     // A codec may return the input itself, or a buffer that it reuses.
     const data = slab.copy(encoded)
+
     const ranges = [{ startKey, endKey: concatBytes(startKey, Uint8Array.of(0)) }]
     const request = RawCoprocessorRequest.create({ coprName: name, ranges, data })
     const rpc = {
@@ -40,6 +42,7 @@ export function createCustomCaller(
       timeoutMs,
       isAtMostOnce: !isIdempotent,
     } as const
+
     return calls.run({ name, isWrite: true }, maxBackoffMs, options?.signal, async (scope) => {
       const response = await requests[kind].callKey(
         scope,

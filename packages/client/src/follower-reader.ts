@@ -55,10 +55,12 @@ export class FollowerReader {
     const followers = route.peers.filter(({ id }) => id !== route.target.id)
     if (followers.length === 0) return undefined
     const peer = followers[randomBelow(random, followers.length)]!
+
     const store = stores.entry(peer.storeId)
     const address = store.address ?? (await stores.load(scope, store))
     if (address === undefined) return undefined
     scope.throwIfAborted()
+
     const timeoutMs = Math.min(command.timeoutMs, maxFollowerTimeoutMs)
     const context = route.buildContext(request.context, timeoutMs, peer)
     try {

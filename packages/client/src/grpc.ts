@@ -91,6 +91,7 @@ export async function connect(options: ConnectOptions): Promise<TikvClient> {
     ...clientOptions
   } = copyOptions(options)
   checkEndpoints(pd, grpc?.security !== undefined)
+
   const random = systemRandom()
   const rpc = grpcRpc({ clock, random, openSocket }, grpc)
   const placementDriver = new PdClient({ rpc, clock, random }, { endpoints: pd, failFast: true })
@@ -98,6 +99,7 @@ export async function connect(options: ConnectOptions): Promise<TikvClient> {
     placementDriver.close()
     await rpc.close()
   }
+
   let keyspace: KeyspaceInfo | undefined
   let clusterId: ClusterId
   try {
@@ -107,6 +109,7 @@ export async function connect(options: ConnectOptions): Promise<TikvClient> {
     await disconnect()
     throw error
   }
+
   const client = createClient(
     { rpc, placementDriver, clusterId, clock, random, telemetry },
     { ...clientOptions, keyspace },

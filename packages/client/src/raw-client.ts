@@ -218,6 +218,7 @@ export class RawClient {
       const values = new Array<Uint8Array | undefined>(keys.length).fill(undefined)
       const cf = this.#cf(options)
       const { readFrom, fillCache } = options
+
       const read = async (childScope: CallScope, { region, indexes }: RawChunk): Promise<unknown> => {
         const context = rawReadContext(readFrom, fillCache)
         const request = { context, keys: indexes.map((index) => keyBytes[index]!), cf }
@@ -233,6 +234,7 @@ export class RawClient {
         }
         return undefined
       }
+
       await this.#sendInChunks(scope, keyBytes, zeroSize, read)
       return values
     })
@@ -255,10 +257,12 @@ export class RawClient {
       const [cf, forCas] = [this.#cf(options), this.#isAtomic(options)]
       const keys = copies.map(({ key }) => key)
       const guard = this.#isSuspect(cf, keys, options) ? this.#guard(options) : undefined
+
       await this.#deps.calls.awaitWriteTurn(scope, keys)
       // The requests of a batch are concurrent, so only the last pair of each key is sent.
       const positions = lastPositions(keys, scope.writeTurn!.hashes)
       if (guard !== undefined) await guard.checkKeys(kinds.batchPut.name, cf, keys)
+
       const bytesOf = (index: number) => copies[index]!.key.length + copies[index]!.value.length
       const send = async (childScope: CallScope, { region, indexes }: RawChunk) => {
         const request: kvrpcpb.RawBatchPutRequest = {

@@ -65,6 +65,7 @@ export class RawRangeExecutor {
     maxCount = Number.POSITIVE_INFINITY,
   ): Promise<RawPage> {
     if (isEmpty(range)) return { pairs: [], rest: undefined }
+
     const { requests } = this.#deps
     // A scan that has gone beyond its first page is likely to visit more regions.
     const prefetches = scan.pageCount++ > 0
@@ -74,6 +75,7 @@ export class RawRangeExecutor {
         : prefetches
           ? requests.locateWithPrefetch(scope, range.start, range.end)
           : requests.locate(scope, range.start))
+
       const { start, end } = clipToRegion(region, range)
       const upperBound = end.length > 0 ? end : (requests.endOfKeys ?? end)
       const limit = Math.min(scan.pageSize.count, maxCount)
@@ -87,6 +89,7 @@ export class RawRangeExecutor {
         reverse: scan.reverse,
         cf: scan.cf,
       })
+
       try {
         const response = await requests.callRegion(scope, this.#scan, region, request)
         if (response === 'stale-route') continue

@@ -157,6 +157,7 @@ export class RegionCache {
       cached.expiresAt = this.#computeExpiry(this.#deps.clock.now())
       return cached
     }
+
     const floorIndex = this.#floorIndex(route.startKey)
     let first = floorIndex >= 0 && endsAfter(this.#sorted[floorIndex]!, route.startKey) ? floorIndex : floorIndex + 1
     let end = first
@@ -165,12 +166,14 @@ export class RegionCache {
       if (other.id !== route.id && other.epoch.version > route.epoch.version) return route
       end++
     }
+
     for (const overlapped of this.#sorted.splice(first, end - first)) this.#unindex(overlapped)
     if (this.#byId.get(route.id) !== undefined) {
       // The region has moved to a range that does not overlap its old one.
       this.invalidate(this.#byId.get(route.id)!)
       first = this.#floorIndex(route.startKey) + 1
     }
+
     this.#sorted.splice(first, 0, route)
     this.#byId.set(route.id, route)
     route.expiresAt = this.#computeExpiry(this.#deps.clock.now())

@@ -255,6 +255,7 @@ export class RegionDispatcher implements RegionRequests {
         }
         retryState.failedPeerCount = 0
       }
+
       const result = await this.#callRegionWithRetry(scope, command, route, request, retryState, outcome)
       if (result !== 'stale-route') return result
       outcome = undefined
@@ -294,12 +295,14 @@ export class RegionDispatcher implements RegionRequests {
             throw 'error' in lastOutcome ? lastOutcome.error : new Error(lastOutcome.response.regionError?.message)
           if (next === 'stale-route' || !route.isCurrent) return 'stale-route'
         }
+
         const address = route.store.address ?? (await this.#stores.load(scope, route.store))
         if (address === undefined) {
           this.#cache.invalidate(route)
           await scope.backoff('region-miss', new RouteUnknownError(`address of store ${route.store.id}`))
           return 'stale-route'
         }
+
         scope.throwIfAborted()
         lastOutcome = await this.#sendAttempt(scope, command, route, address, request, retryState)
       }
@@ -341,10 +344,12 @@ export class RegionDispatcher implements RegionRequests {
     const policy = classifyRegionError(error)
     const rejected = policy.isUndetermined ? undefined : requestRejected(error.message)
     if (rejected !== undefined) throw rejected
+
     this.#regionErrors.add(1, policy.label)
     if (policy.isUndetermined) this.#recordUndetermined(scope, retryState)
     if (error.diskFull !== undefined && !this.#retriesDiskFull)
       throw new DiskFullError(route.id, `the disk is full: ${error.diskFull.reason}`)
+
     const cause = toRetryableRegionError(error, policy.label, route.id)
     switch (policy.action) {
       case 'fail':
@@ -371,6 +376,7 @@ export class RegionDispatcher implements RegionRequests {
       case 'retry':
         break
     }
+
     await scope.backoff(policy.backoff, cause, cause.retryAfterMs)
     return route.isCurrent ? 'retry' : 'stale-route'
   }
@@ -388,6 +394,7 @@ export class RegionDispatcher implements RegionRequests {
       ({ id, epoch }) =>
         id === route.id && (epoch.version < route.epoch.version || epoch.confVer < route.epoch.confVer),
     )
+
     // If the store's epoch is older than the route's, its peer is a follower that has not applied the epoch change yet,
     // so keep the route.
     if (!isStoreBehind) {
@@ -399,6 +406,7 @@ export class RegionDispatcher implements RegionRequests {
         this.#cache.insert(newRoute)
       }
     }
+
     await scope.backoff('region-miss', cause)
     return route.isCurrent ? 'retry' : 'stale-route'
   }
@@ -417,6 +425,7 @@ export class RegionDispatcher implements RegionRequests {
       await scope.backoff('tikv-rpc', error)
       return route.isCurrent ? 'retry' : 'stale-route'
     }
+
     if (!(error instanceof RpcStatusError)) throw error
     this.#rpcErrors.add(1, statusName(error.status))
     if (nonRetryableStatuses.has(error.status)) {
@@ -425,10 +434,12 @@ export class RegionDispatcher implements RegionRequests {
         new CallRejectedError(store.address ?? `store ${store.id}`, command.method.path, error)
       )
     }
+
     if (!error.isUnsent) this.#recordUndetermined(scope, retryState)
     retryState.hadNoResponse = true
     scope.throwIfAborted()
     if (this.#transport.isClosed) throw new ClosedError('client')
+
     // The store may have restarted at a different address.
     if (error.status === rpcStatus.unavailable) this.#stores.invalidate(store)
     // Another peer may be the leader by now.

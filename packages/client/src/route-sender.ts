@@ -63,6 +63,7 @@ export class RouteSender {
     response: MaybePromise<Res>,
   ): MaybePromise<Res> {
     if (!isPromise(response)) return response
+
     const { proxyFailureCount } = store
     return new Promise((resolve, reject) => {
       const attempt: Attempt = { route, store, proxy, abandon: reject }

@@ -95,6 +95,7 @@ export class ChangesClient {
 
   async #open(sources: readonly ChangeSource[], options: ChangesOptions, signal: AbortSignal): Promise<ChangeFeed> {
     if (this.#isClosed) throw new ClosedError('client')
+
     const { placementDriver, scopes } = this.#deps
     const scope = scopes.open({ maxBackoffMs: Number.POSITIVE_INFINITY, signal, checkRetryable: throwIfOtherCluster })
     const wrapError = (cause: unknown) => new RouteUnknownError('cluster ID', { cause })
@@ -102,6 +103,7 @@ export class ChangesClient {
     if (options.from !== undefined) await this.#checkFrom(options.from, signal)
     const from = options.from ?? (await this.#deps.timestamp({ signal }))
     if (this.#isClosed) throw new ClosedError('client')
+
     const feed = new ChangeFeed(
       {
         ...this.#deps,
@@ -120,6 +122,7 @@ export class ChangesClient {
         lowLatency: options.lowLatency ?? true,
       },
     )
+
     this.#feeds.add(feed)
     feed.onClosed = () => this.#feeds.delete(feed)
     return feed

@@ -57,6 +57,7 @@ export function classifyFeedError(error: FeedError, route: RegionWithLeader, sto
     const { current, request } = clusterIdMismatch
     throw new ChangesUnavailableError(`store ${storeId} belongs to cluster ${current}, not to cluster ${request}`)
   }
+
   if (duplicateRequest !== undefined || congested !== undefined) {
     const cause =
       congested === undefined
@@ -64,6 +65,7 @@ export function classifyFeedError(error: FeedError, route: RegionWithLeader, sto
         : new RetryableRegionError('congested', regionId, 'the store is overloaded and ended the CDC subscription')
     return { backoff: 'region-scheduling', cause, retryAfterMs: 0, routes: [route] }
   }
+
   const { notLeader, regionNotFound, epochNotMatch, serverIsBusy } = error
   const regionError = errorpb.Error.create({ notLeader, regionNotFound, epochNotMatch, serverIsBusy })
   const { action, backoff, label } = classifyRegionError(regionError)

@@ -21,6 +21,7 @@ export function stripKeyError(error: kvrpcpb.KeyError, codec: KeyspaceCodec): kv
   const { assertionFailed, primaryMismatch, txnLockNotFound, lockUpgradeConflict, sharedLockLost } = error
   const stripKey = <T extends { readonly key: Uint8Array }>(detail: T | undefined): T | undefined =>
     detail && { ...detail, key: codec.stripPrefix(detail.key) }
+
   return {
     ...error,
     locked: locked && stripLock(locked, codec),

@@ -37,6 +37,7 @@ export async function fetchClusterProblems(pd: PdRequests, signal?: AbortSignal)
 export async function fetchClusterStatus(pd: PdHttpClient, unixSeconds: number): Promise<ClusterStatus> {
   checkArgument('pd', pd, validPdHttp)
   checkArgument('unixSeconds', unixSeconds, is.number(0))
+
   const regionCount = async (check: string) => (await pd.get<PdRegions>(`/regions/check/${check}`)).count
   const [health, members, stores, stats, missing, pending, down, schedulerNames, running, finished] = await Promise.all(
     [
@@ -55,6 +56,7 @@ export async function fetchClusterStatus(pd: PdHttpClient, unixSeconds: number):
       ),
     ],
   )
+
   const operatorCounts = countByDesc(running ?? [])
   const schedulers = (schedulerNames ?? []).map(async (name): Promise<SchedulerStatus> => {
     // PD has had this endpoint since 6.3, and only for some schedulers.
@@ -71,6 +73,7 @@ export async function fetchClusterStatus(pd: PdHttpClient, unixSeconds: number):
       ...(seconds === undefined ? {} : { seconds_left: seconds }),
     }
   })
+
   return {
     placement_driver: { leader: members.leader?.name ?? 'none', member_count: members.members.length },
     stores: (stores.stores ?? [])
@@ -120,6 +123,7 @@ function storeStatus(response: PdStore, problems: readonly ClusterProblem[]): St
     ...(status.is_busy ? ['busy'] : []),
     ...(has('disk-slow') ? ['slow'] : []),
   ]
+
   return {
     id: store.id,
     address: store.address,

@@ -54,6 +54,7 @@ export interface HttpClientResponse {
  */
 export async function sendHttpRequest(call: HttpRequestOptions): Promise<HttpClientResponse> {
   checkArgument('call', call, validRequestOptions)
+
   const { address, security, path, body, json } = call
   const tls = security && (await tlsConnectOptions(security, new URL(`https://${address}`).hostname))
   const { method, timeoutMs: timeout, signal, socket } = call
@@ -61,6 +62,7 @@ export async function sendHttpRequest(call: HttpRequestOptions): Promise<HttpCli
   // Node would send the body of a GET or DELETE request without a length.
   const headers = { 'content-type': 'application/json', 'content-length': Buffer.byteLength(payload), ...call.headers }
   const options = { method, timeout, signal, headers, ...tls, ...(socket && { createConnection: () => socket }) }
+
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     // They are loaded late, because an embedded database does not need them.
     const { request } =
@@ -70,6 +72,7 @@ export async function sendHttpRequest(call: HttpRequestOptions): Promise<HttpCli
     clientRequest.on('error', reject)
     clientRequest.end(payload)
   })
+
   const chunks: Buffer[] = []
   for await (const chunk of response) chunks.push(chunk as Buffer)
   const received = Buffer.concat(chunks)

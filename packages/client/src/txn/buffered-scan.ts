@@ -19,11 +19,13 @@ export async function* bufferedScan(
     yield* scanStored(options)
     return
   }
+
   const { limit, keyOnly = false, pageSize = defaultScanPageSize, signal, reverse, fillCache } = options
   if (reverse) writes.reverse()
   // Buffered deletes hide stored pairs, so the limit is applied after the merge.
   let remainingCount = limit ?? Number.POSITIVE_INFINITY
   if (remainingCount === 0) return
+
   const storedPages = scanStored({
     keyOnly,
     signal,

@@ -105,12 +105,14 @@ export class Committer {
       )
       if (isRetry) prewriter.afterUndeterminedOnePhase()
       const prewritten = await prewriter.run(scope)
+
       if (this.#lockingMutations.length === 0) return undefined
       if (prewritten.type === 'one-phase-committed') return this.#cacheCommitTs(prewritten.commitTs)
       if (prewritten.type === 'async-committed') {
         await this.#commitInBackground(scope, prewritten.commitTs, this.#lockingMutations)
         return this.#cacheCommitTs(prewritten.commitTs)
       }
+
       const { commitTs, rest } = await this.#commitPrimary(scope).catch((error) => {
         // A prewrite succeeds on committed keys too, so only a rollback shows that the one-phase commit had no effect.
         const isFinal = error instanceof TransactionRolledBackError || error instanceof UndeterminedCommitError
@@ -120,6 +122,7 @@ export class Committer {
       })
       this.#cacheCommitTs(commitTs)
       await this.#commitInBackground(scope, commitTs, rest)
+
       if (!prewritten.mayHaveOnePhaseCommitted) return commitTs
       return await this.#fetchCommitTs(scope).catch((error) => {
         // The transaction is committed, but its commit timestamp is unknown. Throw UndeterminedCommitError, because
@@ -157,6 +160,7 @@ export class Committer {
     // GC may have removed conflicting versions while a prewrite was delayed.
     await this.#env.safePoints.check(scope, this.#txn.startTs)
     let commitTs = await fetchTimestamp(this.#env, scope)
+
     try {
       for (;;) {
         const groups = await this.#env.regions.groupByRegion(scope, keys)
@@ -165,9 +169,11 @@ export class Committer {
         const [{ region, indexes }] = groups as [(typeof groups)[0]]
         const [positions] = splitBatches(this.#lockingMutations, indexes) as [number[]]
         const batch = positions.map((position) => this.#lockingMutations[position]!)
+
         const request = this.#commitRequest(commitTs, batch)
         const response = await this.#env.regions.callRegion(scope, txnCommands.commit, region, request)
         if (response === 'stale-route') continue
+
         const failure = response.error?.abort ? extractKeyError(response.error, this.#txn.startTs) : undefined
         // If the start timestamp is below the GC safe point, the store can no longer tell whether an earlier attempt
         // committed.
@@ -175,10 +181,12 @@ export class Committer {
         if (response.error !== undefined && tracker.isUndetermined)
           await this.#env.safePoints.check(scope, this.#txn.startTs)
         tracker.onResponse()
+
         if (response.error === undefined) {
           const sent = new Set(positions)
           return { commitTs, rest: this.#lockingMutations.filter((_, position) => !sent.has(position)) }
         }
+
         // `commitTsExpired` means that a reader has pushed min_commit_ts past our timestamp, so get a new one.
         if (response.error.commitTsExpired === undefined) throw extractKeyError(response.error, this.#txn.startTs)
         commitTs = await fetchTimestamp(this.#env, scope)

@@ -176,6 +176,7 @@ export class HeldLocks {
       if (!this.#held.has(mapKey)) missing.set(mapKey, mutation)
     }
     if (missing.size === 0) return
+
     // Lock in key order, so that if two transactions want the same keys, one of them waits at the first key without
     // holding any of the others.
     const keys = [...missing].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, mutation]) => mutation)
@@ -183,6 +184,7 @@ export class HeldLocks {
     const { lockTtlMs = managedLockTtlMs } = this.#txn
     const renewedTtlMs = Math.max(lockTtlMs, minLockTtlMs)
     this.#heartbeat ??= new LockHeartbeat(this.#env, this.#txn, this.#primary, lockTtlMs, renewedTtlMs)
+
     const acquisition = new LockAcquisition(this.#env, this.#txn, {
       primary: this.#primary,
       holdsNoLocks: this.#held.size === 0,

@@ -112,6 +112,7 @@ export class Importer {
     const { concurrency = 4, commit, onProgress } = this.#options
     pairs.sort()
     await this.#splitRegions(pairs)
+
     const inFlight = new Set<Promise<unknown>>()
     const failures: unknown[] = []
     const commitBatch = async (start: number, end: number) => {
@@ -126,6 +127,7 @@ export class Importer {
       this.#progress = { count: this.#progress.count + end - start, bytes: this.#progress.bytes + batchBytes }
       onProgress?.(this.#progress)
     }
+
     try {
       for (let start = 0, end = 0; start < pairs.count && failures.length === 0; start = end) {
         let bytes = pairs.bytesAt(start)
@@ -134,6 +136,7 @@ export class Importer {
           if (bytes > maxBatchBytes) break
         }
         end = await this.#endOfRegion(pairs, start, end)
+
         const done = commitBatch(start, end)
           .catch((error) => failures.push(error))
           .finally(() => inFlight.delete(done))
@@ -143,6 +146,7 @@ export class Importer {
     } finally {
       await Promise.all(inFlight)
     }
+
     if (failures.length > 0) throw failures[0]
   }
 

@@ -36,6 +36,7 @@ export function extractKeyError(error: KeyError, startTs: Timestamp): StrataErro
     }))
     return new DeadlockError(startTs, deadlock.lockKey, deadlock.lockTs, waitChain)
   }
+
   if (retryable !== '') return new TransactionRolledBackError(startTs, retryable)
   const rejected = requestRejected(abort)
   if (rejected !== undefined) return rejected
@@ -43,12 +44,14 @@ export function extractKeyError(error: KeyError, startTs: Timestamp): StrataErro
   const safePoint = /is below the GC safe point (\d+)/.exec(abort)?.[1]
   if (safePoint !== undefined) return new SnapshotTooOldError(startTs, BigInt(safePoint))
   if (abort !== '') return apiVersionMismatch(abort) ?? new KeyRejectedError(abort)
+
   const stuckKey = error.commitTsExpired?.key
   if (stuckKey !== undefined) {
     return new KeyRejectedError(
       `the lock with start ts ${startTs} on key ${toHex(stuckKey)} contradicts its transaction (commitTsExpired): remove it with \`stratakv locks --abort\``,
     )
   }
+
   const field = Object.entries(error).find(([, value]) => value !== undefined && value !== '')?.[0]
   return new KeyRejectedError(`unexpected key error of kind ${field ?? 'unknown'} for start ts ${startTs}`)
 }

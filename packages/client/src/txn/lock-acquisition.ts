@@ -181,17 +181,20 @@ export class LockAcquisition {
     const { clock, lockResolver } = this.#env
     const { deadline } = this.#options
     const error = errors[0]!
+
     if (error.conflict !== undefined && !isWritten(keys[0]!)) {
       // A newer version of the key was committed. Retry with a newer for_update_ts to lock that version.
       this.#raiseForUpdateTs(await fetchTimestamp(this.#env, scope))
       return
     }
+
     if (error.locked === undefined) throw extractKeyError(error, this.#txn.startTs)
     const blocking = await lockResolver.resolveForWrite(
       scope,
       errors.flatMap(({ locked }) => locked ?? []),
     )
     if (blocking === undefined) return
+
     const failure = new KeyLockedError(blocking.key, blocking.lockVersion)
     if (clock.now() >= deadline) throw failure
     this.#txn.onLockWait?.()
@@ -206,6 +209,7 @@ export class LockAcquisition {
     const forUpdateTs = hasWritten ? readTs : this.#forUpdateTs
     const now = clock.now()
     const remainingMs = Math.ceil(deadline - now)
+
     return kvrpcpb.PessimisticLockRequest.create({
       mutations: keys.map((mutation) =>
         kvrpcpb.Mutation.create({

@@ -157,6 +157,7 @@ export class LockResolver {
         }
       }
     }
+
     await this.resolveFinished(scope, finished)
     return { resolved: locks.length - alive.length, alive }
   }
@@ -190,11 +191,13 @@ export class LockResolver {
   async getTxnStatusFromLock(scope: CallScope, lock: kvrpcpb.LockInfo, callerStartTs: Timestamp): Promise<TxnStatus> {
     const cached = this.#resolvedCache.get(lock.lockVersion)
     if (cached !== undefined && equalBytes(cached.primary, lock.primaryLock)) return cached.status
+
     this.#actionCounter.add(1, 'query_txn_status')
     const resolvingPessimisticLock = lock.lockType === kvrpcpb.Op.PessimisticLock
     const chain = new PrimaryChain(lock)
     let forceSyncCommit = false
     let rollbackIfNotExist = false
+
     // Each iteration returns, sets one of the two flags, which are never reset, or advances along a finite chain.
     for (;;) {
       // A store reports a TTL of 0 to make a pessimistic transaction resolve the lock without waiting. Passing the
@@ -215,6 +218,7 @@ export class LockResolver {
           verifyIsPrimary: !chain.isCycle,
         }),
       )
+
       // A failed lock request has left this lock behind, and the transaction has picked another primary since.
       if (response.error?.primaryMismatch !== undefined && resolvingPessimisticLock) return { type: 'stale-lock' }
       const secondary = response.error?.primaryMismatch?.lockInfo
@@ -229,10 +233,12 @@ export class LockResolver {
         if (chain.isCycle) forceSyncCommit = true
         continue
       }
+
       if (response.error !== undefined) throw extractKeyError(response.error, lock.lockVersion)
       const primaryStatus = parsePrimaryStatus(response, lock.lockVersion, currentTs, { forceSyncCommit })
       if (primaryStatus.type !== 'async-commit')
         return this.#cacheIfFinal(lock.lockVersion, Uint8Array.from(lock.primaryLock), primaryStatus)
+
       const outcome = await this.#checkSecondaries(scope, primaryStatus.primaryLock)
       if (outcome.type !== 'not-async') {
         await this.#finishAsyncCommit(scope, primaryStatus.primaryLock, outcome)

@@ -155,6 +155,7 @@ export class Prewriter {
         // TiKV accepts a prewrite below the safe point, where GC may have removed the conflicting versions.
         const checked = safePoints.check(scope, this.#txn.startTs)
         if (checked !== undefined) await checked
+
         const isOnePhase = this.#onePhase
         const response = await regions.callRegion(scope, txnCommands.prewrite, batch.region, this.#buildRequest(batch))
         if (response === 'stale-route') {
@@ -162,6 +163,7 @@ export class Prewriter {
           if (tracker.isUndetermined && isOnePhase) this.#mayHaveOnePhaseCommitted = true
           return 'split-again'
         }
+
         const failure = response.errors[0]?.abort ? extractKeyError(response.errors[0], this.#txn.startTs) : undefined
         // The store rejected the request without reading its keys, so this response does not settle the outcome of an
         // earlier attempt.
@@ -174,6 +176,7 @@ export class Prewriter {
         // Nor does a conflict, if GC may have removed that attempt's commit record.
         if (response.errors.length > 0 && (tracker.isUndetermined || this.#undetermined.size > 0))
           await safePoints.check(scope, this.#txn.startTs)
+
         tracker.onResponse()
         for (const index of batch.indexes) this.#undetermined.delete(index)
         if (response.errors.length === 0) {

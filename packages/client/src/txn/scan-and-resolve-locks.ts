@@ -82,6 +82,7 @@ export class ScanAndResolveLocks {
     const nextRegionStart = region.endKey.length === 0 ? undefined : region.endKey
     const range = intersectWithRegion(region, { start: from, end })
     if (range === undefined) return nextRegionStart
+
     const { start: startKey, end: endKey } = range
     const request = kvrpcpb.ScanLockRequest.create({ maxVersion: this.#maxTs, startKey, endKey, limit })
     const response = await regions.callRegion(scope, txnCommands.scanLock, region, request)
@@ -93,6 +94,7 @@ export class ScanAndResolveLocks {
       await scope.backoff('txn-lock-fast', extractKeyError(response.error, this.#maxTs))
       return from
     }
+
     const { resolved, alive } = this.#options.force
       ? await lockResolver.resolveByForce(scope, response.locks)
       : await lockResolver.resolve(scope, response.locks)
@@ -103,6 +105,7 @@ export class ScanAndResolveLocks {
         this.#oldestAliveStartTs = lockVersion
       }
     }
+
     if (response.locks.length >= limit) return encodeBytes(keyAfter(response.locks.at(-1)!.key))
     return nextRegionStart
   }

@@ -113,12 +113,14 @@ export class SnapshotReads {
   async resolveReadLocks(scope: CallScope, locks: readonly kvrpcpb.LockInfo[]): Promise<void> {
     const { lockResolver: resolver, background } = this.#env
     const outcome = await resolver.resolveForRead(scope, this.timestamp, locks)
+
     // The locks are from one region, and tenants do not share regions.
     const keyspace = this.#keyspaceOf(locks[0]!.key)
     this.#bypassed ??= new Map()
     const bypassed = this.#bypassed.get(keyspace) ?? new BypassedLocks()
     this.#bypassed.set(keyspace, bypassed)
     const hasNewBypassedLocks = bypassed.add(outcome.ignorable, outcome.accessible)
+
     if (outcome.resolvable.size > 0) {
       // The store should bypass the locks listed in a request's `resolved_locks` and `committed_locks`. If a lock that
       // was already listed still blocked the read, the store ignores those fields, so the lock must be resolved
@@ -128,6 +130,7 @@ export class SnapshotReads {
       if (!hasNewBypassedLocks || !background.start(resolveInBackground))
         await resolver.resolveFinished(scope, outcome.resolvable)
     }
+
     if (outcome.blocking !== undefined) {
       const { key, lockVersion } = outcome.blocking
       await scope.backoff('txn-lock-fast', new KeyLockedError(key, lockVersion))
@@ -151,6 +154,7 @@ export class SnapshotReads {
         keys: chunk.map((index) => keys[index]!),
       })),
     )
+
     await inParallel(requests, maxRequestsInFlight, async ({ region, keys: regionKeys }) => {
       const childScope = requests.length === 1 ? scope : scope.fork()
       const request = kvrpcpb.BatchGetRequest.create({
@@ -158,6 +162,7 @@ export class SnapshotReads {
         keys: regionKeys,
         version: this.timestamp,
       })
+
       let response: kvrpcpb.BatchGetResponse | 'stale-route'
       let lock: kvrpcpb.LockInfo | undefined
       try {
@@ -169,14 +174,17 @@ export class SnapshotReads {
         for (const subset of subsets) await this.#readInto(childScope, subset, values)
         return
       }
+
       if (lock !== undefined) await this.resolveReadLocks(childScope, [lock])
       if (response === 'stale-route' || lock !== undefined) return this.#readInto(childScope, regionKeys, values)
+
       const locks: kvrpcpb.LockInfo[] = []
       for (const { error, key, value } of response.pairs) {
         if (error === undefined) values.set(keyToString(key), value)
         else locks.push(this.extractLock(error))
       }
       if (locks.length === 0) return
+
       await this.resolveReadLocks(childScope, locks)
       return this.#readInto(
         childScope,

@@ -108,6 +108,7 @@ class SnapshotScan {
         this.#advancePastRegion(region)
         continue
       }
+
       const limit = Math.min(this.#pageSize.count, this.#remainingCount)
       const result = await this.#fetchPage(scope, region, range, limit)
       if (result === 'retry') continue
@@ -115,6 +116,7 @@ class SnapshotScan {
         await this.#reads.resolveReadLocks(scope, [result.lock])
         continue
       }
+
       const { pairs } = result
       this.#pageSize.observe(pairs)
       const page = pairs.some(({ error }) => error !== undefined) ? await this.#rereadLockedKeys(scope, pairs) : pairs

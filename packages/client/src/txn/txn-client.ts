@@ -133,6 +133,7 @@ export class TxnClient {
       { clock, telemetry, scopes, slice: deps.slice },
       { name: 'tikv_client_txn_cmd_seconds', help: 'End-to-end latency of transactional API calls.' },
     )
+
     this.#env = {
       regions,
       placementDriver,
@@ -200,6 +201,7 @@ export class TxnClient {
     }
     if (mode === 'pessimistic' && lockAfterConflicts !== undefined)
       throw new InvalidArgumentError('options.lockAfterConflicts', "does not apply to mode: 'pessimistic'")
+
     const copied = { ...options }
     const beganAt = this.#env.clock.now()
     const startTs = this.#noteIssued(await this.timestamp({ signal }))
@@ -210,6 +212,7 @@ export class TxnClient {
       retriesPromptly: lockAfterConflicts !== undefined,
       onLockWait: copied.onLockWait,
     }
+
     const isLocking = conflicts !== undefined && conflicts.count >= lockAfterConflicts!
     const Class = mode === 'pessimistic' ? PessimisticTransaction : isLocking ? LockingRetry : Transaction
     return new Class(this.#env, txn, copied) as TransactionByMode[Mode]
