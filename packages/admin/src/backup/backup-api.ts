@@ -204,14 +204,17 @@ export async function backUpCluster(
   rejectOptions(options, consistent === false, ['lockTimeoutSeconds'], 'a backup that is not a snapshot')
   rejectOptions(options, isFull, ['flushIntervalMs'], 'a full backup')
   rejectOptions(options, !isFull && consistent === false, ['consistent'], 'an incremental backup')
+
   const recipients = await parseRecipients(options.recipients)
   const system = systemDeps()
   using storage = openStorage(system)
   const path = storage.pathOf('directory', directory)
   const since = parent === undefined ? undefined : await readLink(storage.fs, storage.pathOf('options.since', parent))
+
   const waitsForPd = () => follow && !signal?.aborted
   const origin = resolveAccess(cluster)
   await using connection = await connectCluster({ ...system, waitsForPd }, origin.cluster)
+
   const { apiVersion } = connection.cluster
   const keyspaces = await connection.cluster.keyspaces()
   const source = since ? { name: parent!, ...since.latest } : { name: 'the cluster', apiVersion, scope: wholeCluster }
@@ -220,6 +223,7 @@ export async function backUpCluster(
   checkRawOptions(options, apiVersion, scope)
   if (recipients !== undefined && !contains(scope.range, allKeys))
     throw new InvalidArgumentError('options.recipients', 'cannot hide the bounds of a backup of a key range')
+
   const deps = { ...system, ...connection, fs: storage.fs, onProgress }
   const lockTimeoutMs = 1000 * (options.lockTimeoutSeconds ?? (follow ? 600 : 60))
   const defaults = follow ? { ...defaultBackupOptions, gcTtlSeconds: followerGcTtlSeconds } : defaultBackupOptions
@@ -227,9 +231,11 @@ export async function backUpCluster(
     Record<'maxFileBytes' | 'gcTtlSeconds' | 'flushIntervalMs', number> & { compress: boolean }
   >(defaults, options as object)
   const task = { ...settings, directory: path, scope, recipients, lockTimeoutMs, version: productVersion }
+
   if (isFull) await takeBackup(deps, task)
   else if (follow) await followThroughOutages(deps, { ...task, since, follow }, options.onRetry)
   else await takeIncrementalBackup(deps, { ...task, since, follow })
+
   const summary = summarizeLink(await readLink(storage.fs, path))
   if (summary.missing.length > 0) throw incompleteError(summary.missing, 'It has all other keys, which can be restored')
   return summary
@@ -248,6 +254,7 @@ async function followThroughOutages(
     delaySeconds = 1
     deps.onProgress?.(progress)
   }
+
   for (;;) {
     try {
       return await takeIncrementalBackup({ ...deps, onProgress }, task)
@@ -255,6 +262,7 @@ async function followThroughOutages(
       if (!hasStarted || !isOutage(error) || task.signal?.aborted) throw error
       onRetry?.(error)
     }
+
     for (let count = 0; count < delaySeconds; count++) {
       await sleep(deps.clock, 1000)
       task.signal?.throwIfAborted()
@@ -317,14 +325,17 @@ export async function restoreCluster(
   checkSelection(options)
   const { overwrite = false, replace = false, onProgress } = options
   rejectOptions(options, overwrite && replace, ['overwrite'], 'a restore that replaces')
+
   const identities = await parseIdentities(options.identities)
   const system = systemDeps()
   using storage = openStorage(system)
   const directories = [directory].flat().map((each) => storage.pathOf('directory', each))
+
   const origin = resolveAccess(cluster)
   if (origin.isReadOnly)
     throw new InvalidArgumentError('cluster', 'cannot be restored to, because it was opened with readOnly')
   await using connection = await connectCluster({ ...system, mayWrite: true }, origin.cluster)
+
   // An embedded database would not see the keys of another keyspace.
   const ownKeyspace =
     'embedded' in origin.cluster && connection.cluster.apiVersion === 'V2' ? 'DEFAULT' : origin.keyspace

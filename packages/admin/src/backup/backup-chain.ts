@@ -102,20 +102,24 @@ export async function readChain(
 ): Promise<BackupChain> {
   const listed: ChainLink[] = []
   for (const directory of directories) listed.push(await readLink(fs, directory))
+
   const startOf = ({ full, log }: ChainLink) => (full === undefined ? log!.since : -1n)
   const isParent = ({ latest }: ChainLink) => listed.some(({ log }) => log?.parent?.id === latest.id)
   const childless = listed.filter((link) => !isParent(link))
   const last = childless.sort((left, right) => Number(startOf(left) - startOf(right))).at(-1) ?? listed[0]!
+
   // Each backup has checked that the cluster still had the history of its parent. Other backups may not share it.
   const links = [last]
   while (links[0]!.full === undefined) links.unshift(await readParent(fs, links, listed))
   const stray = listed.find((link) => !links.includes(link))
   if (stray !== undefined) throw backupChainError(stray.directory, `${last.directory} does not continue it`)
+
   const { directory } = links[0]!
   const full = links[0]!.full!
   const ts = typeof to === 'object' ? timestampAt(to, links) : (to ?? last.latest.ts)
   if (ts < full.ts || ts > last.latest.ts)
     throw restoreTimeError(ts, `the backup covers ${formatTimestamp(full.ts)} to ${formatTimestamp(last.latest.ts)}`)
+
   const spans: LogSpan[] = []
   let reached = full.since ?? full.ts
   for (const [index, { directory, log }] of links.entries()) {
@@ -129,9 +133,11 @@ export async function readChain(
     reached = end
   }
   assertContiguous(spans, full.since ?? full.ts, ts)
+
   const { scope } = spans.at(-1)?.log ?? full
   if (to !== undefined && !isSnapshot({ ...full, scope }))
     throw restoreTimeError(ts, 'the backup is not a snapshot at one timestamp')
+
   const gaps = [...full.missing, ...spans.flatMap(({ log, to }) => log.missing.filter(({ since }) => since < to))]
   const missing = gaps.filter(({ owner }, index) => gaps.findIndex((each) => each.owner === owner) === index)
   return { directory, full, spans, ts, scope, missing, lastId: last.latest.id }

@@ -24,6 +24,7 @@ export function openStorage(deps: { fs: FileSystem; clock: Clock; random: Random
     s3 ??= new S3Storage(deps, toS3Options(parameters))
     return s3
   }
+
   return {
     fs: {
       open: (path, mode) => at(path).open(path, mode),
@@ -39,6 +40,7 @@ export function openStorage(deps: { fs: FileSystem; clock: Clock; random: Random
       if (!/^[a-z][a-z\d]+:\/\//i.test(location)) return location
       const [, path, query] = /^(s3:\/\/[\w.-]+(?:\/[^?]*?)?)\/*(?:\?(.*))?$/s.exec(location) ?? []
       if (path === undefined) throw new InvalidArgumentError(argument, 'must be a directory or s3://BUCKET/PREFIX')
+
       for (const [name, value] of new URLSearchParams(query)) {
         const reason =
           (parameters.get(name) ?? value) === value ? checkParameter(name, value) : 'must be the same in all URLs'

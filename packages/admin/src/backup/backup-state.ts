@@ -105,6 +105,7 @@ export class BackupState implements AsyncDisposable {
         if (bufferedBytes >= sortBufferBytes) await this.#spill(takeRun())
       }
     }
+
     if (latest.size > 0) this.#runs.push(takeRun())
   }
 

@@ -74,6 +74,7 @@ async function findBlockers(
   reason: MissingKeyspace['reason'],
 ): Promise<MissingKeyspace[]> {
   if (!mayOmitKeyspaces(log)) return []
+
   const probe = async (ranges: readonly KeyRange[]) => {
     const feed = new AbortController()
     const timer = clock.after(probeTimeoutMs, () => feed.abort())
@@ -88,6 +89,7 @@ async function findBlockers(
       feed.abort()
     }
   }
+
   const blockers: MissingKeyspace[] = []
   for (const { id: owner } of await cluster.keyspaces()) {
     const ranges = rangesOfOwner(owner).flatMap((range) => clip(liveRangesOf(log), range))
@@ -121,6 +123,7 @@ async function captureUntilDisconnect(
   const { clock, cluster, history, writer, safePoint, check } = deps
   const { disconnectCount } = history
   const isConnected = () => history.disconnectCount === disconnectCount
+
   const feed = new AbortController()
   const ranges = liveRangesOf(writer.log)
   const batches = history.changes(ranges, writer.log.ts, feed.signal)[Symbol.asyncIterator]()
@@ -130,6 +133,7 @@ async function captureUntilDisconnect(
     batch.catch(() => {})
     return batch
   }
+
   let nextBatch = requestBatch()
   let checkpoint = writer.log.ts
   let advancedAt = clock.now()
@@ -143,6 +147,7 @@ async function captureUntilDisconnect(
         checkpoint = batch.checkpoint > until ? until : batch.checkpoint
         nextBatch = requestBatch()
       }
+
       if (checkpoint > writer.log.ts) {
         const mark = await history.mark(writer.log)
         await check(writer.log.ts)
@@ -150,9 +155,11 @@ async function captureUntilDisconnect(
         if (isConnected()) await writer.commit({ ...mark, ...metadata, ts: checkpoint })
         advancedAt = clock.now()
       }
+
       await safePoint.renewIfDue(writer.log.ts)
       report()
       await deps.onFlush?.()
+
       if (clock.now() - advancedAt < lockTimeoutMs) continue
       const blockers = await findBlockers(deps, 'locked')
       if (blockers.length > 0) return blockers

@@ -110,6 +110,7 @@ export async function connectCluster(
     await Promise.all([clients.v1.close(), clients.v2.close()])
     await connector.close()
   }
+
   try {
     const clusterId = await connector.placementDriver.clusterId()
     const pdHttpDeps = { ...deps, pdHttp: connector.pdHttp }

@@ -260,6 +260,7 @@ export function decodePairs(
     offset = cursor.at
     return value
   }
+
   while (offset < uncompressed.length) {
     const keyLength = readLength()
     const valueLength = readLength()
@@ -270,6 +271,7 @@ export function decodePairs(
       if (!Number.isSafeInteger(expiresAt)) throw corruptionError('expiry time out of range')
       offset += expiryBytes
     }
+
     const keyEnd = offset + keyLength
     const valueEnd = keyEnd + valueLength
     if (valueEnd > uncompressed.length) throw corruptionError('truncated pair')
@@ -277,6 +279,7 @@ export function decodePairs(
     pairs.push(expiresAt === 0 ? pair : { ...pair, expiresAt })
     offset = valueEnd
   }
+
   if (pairs.length !== count) throw corruptionError(`block has ${pairs.length} pairs, expected ${count}`)
   return pairs
 }

@@ -153,12 +153,14 @@ export async function* readDataFile(
   const file = await fs.open(path, 'read').catch((error: unknown) => {
     throw error instanceof FileNotFoundError ? new BackupCorruptedError(path, 0, 'file is missing') : error
   })
+
   let plaintext: ReturnType<typeof decryptingSource> | undefined
   try {
     const sizeBytes = await file.sizeBytes()
     if (sizeBytes !== entry.sizeBytes) {
       throw new BackupCorruptedError(path, 0, `file has ${sizeBytes} bytes, expected ${entry.sizeBytes}`)
     }
+
     const hash = createHash('sha256')
     const checksummer = new PairChecksummer(checksum)
     let fileOffset = 0
@@ -169,6 +171,7 @@ export async function* readDataFile(
       fileOffset += bytes.length
       return bytes
     }
+
     if (entry.isEncrypted) plaintext = decryptingSource(path, identities, readFile)
     let offset = 0
     const readBytes: ByteSource = async (length) => {
@@ -176,6 +179,7 @@ export async function* readDataFile(
       offset += bytes.length
       return bytes
     }
+
     checkFileHeader(checksum, path, await readBytes(fileHeaderBytes), fileNumber)
     let firstKey: Uint8Array | undefined
     let lastKey: Uint8Array | undefined
@@ -189,6 +193,7 @@ export async function* readDataFile(
           throw new BackupCorruptedError(path, location.offset, 'block count mismatch')
         break
       }
+
       for (const pair of pairs) {
         if (lastKey !== undefined && compareBytes(pair.key, lastKey) <= 0) {
           throw new BackupCorruptedError(path, location.offset, 'keys are out of order')
@@ -199,6 +204,7 @@ export async function* readDataFile(
       }
       yield pairs
     }
+
     if ((await readBytes(1)).length > 0)
       throw new BackupCorruptedError(path, offset - 1, 'trailing bytes after the end block')
     if (hash.digest('hex') !== entry.sha256) throw new BackupCorruptedError(path, 0, 'SHA-256 mismatch')

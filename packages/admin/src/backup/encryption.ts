@@ -126,6 +126,7 @@ export function decryptingSource(path: string, identities: Identities, read: Byt
       controller.error(error)
     }
   }
+
   const openReader = async () => {
     const decrypter = new (await loadAge()).Decrypter()
     for (const identity of identities.values()) decrypter.addIdentity(identity)
@@ -137,6 +138,7 @@ export function decryptingSource(path: string, identities: Identities, read: Byt
     })
     return (await decrypter.decrypt(ciphertext)).getReader()
   }
+
   let reader: ReadableStreamDefaultReader<Uint8Array> | undefined
   let rest: Uint8Array = emptyBytes
   const readPlaintext: ByteSource = async (length) => {
@@ -152,10 +154,12 @@ export function decryptingSource(path: string, identities: Identities, read: Byt
       if (readFailure !== undefined) throw readFailure.error
       throw new BackupCorruptedError(path, 0, `decryption failed: ${errorMessage(cause)}`, { cause })
     }
+
     const bytes = chunks.length === 1 ? rest : concatBytes(...chunks)
     rest = bytes.subarray(length)
     return bytes.subarray(0, length)
   }
+
   const close = async () => {
     isClosed = true
     await lastRead

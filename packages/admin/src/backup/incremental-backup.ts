@@ -51,6 +51,7 @@ export async function takeIncrementalBackup(deps: IncrementalDeps, task: Increme
     throw changesNotCapturedError(
       'that needs StrataKV stores, which record their range deletions. On TiKV, take full backups',
     )
+
   const isNew = since === undefined && !(await hasBackup(deps, directory))
   const parent = isNew ? undefined : (since ?? (await readLink(fs, directory)))
   const options = { ...task, scope: await capturedScope(deps, task.scope, parent) }
@@ -60,6 +61,7 @@ export async function takeIncrementalBackup(deps: IncrementalDeps, task: Increme
     await history.checkChanges(ranges, await cluster.timestamp())
     await takeBackup(deps, { ...options, retainSeconds: options.gcTtlSeconds })
   }
+
   await createDurableDirectory(fs, directory)
   const lock = await fs.lock(`${directory}/${logLockFileName}`)
   try {
@@ -67,6 +69,7 @@ export async function takeIncrementalBackup(deps: IncrementalDeps, task: Increme
     await checkFilesExist(fs, directory, log)
     const safePoint = new BackupSafePoint(deps, log.id, options.gcTtlSeconds)
     const record = follow ? new FollowerRecord({ ...deps, records: cluster.records }, task.flushIntervalMs) : undefined
+
     try {
       await safePoint.hold(log.ts)
       const isStarting = log.markTs === 0n
@@ -75,6 +78,7 @@ export async function takeIncrementalBackup(deps: IncrementalDeps, task: Increme
       await check(log.ts)
       // From here on, the log's own mark stands for that of its parent.
       if (isStarting && since !== undefined) await history.checkMark(since.latest)
+
       await using writer = await ChangeLogWriter.open(deps, options, log)
       const onFlush = async () => {
         log = writer.log
@@ -89,6 +93,7 @@ export async function takeIncrementalBackup(deps: IncrementalDeps, task: Increme
     } finally {
       await record?.report(log, 'stopped')
     }
+
     if (log.until !== undefined && log.ts < log.until) signal?.throwIfAborted()
     const retainSeconds = options.retainSeconds ?? (follow ? options.gcTtlSeconds : undefined)
     await (retainSeconds === undefined ? safePoint.release(log.ts) : safePoint.hold(log.ts, retainSeconds))
@@ -135,6 +140,7 @@ async function prepareLog(deps: IncrementalDeps, options: IncrementalTaskOptions
     }
     if (latest.consistent === false) throw backupChainError(directory, `${parent} is not a snapshot at one timestamp`)
   }
+
   if (since === undefined) {
     const { full, log, latest } = await readLink(fs, directory)
     // With API V1, the log has only the transactional keys of the full backup.
@@ -144,17 +150,20 @@ async function prepareLog(deps: IncrementalDeps, options: IncrementalTaskOptions
     if (at !== undefined && at !== full?.ts) throw backupResumeError(directory, 'timestamp', `${full?.ts}`, `${at}`)
     return { ...(log ?? emptyLog({ ...latest, scope }, latest.ts)), until: undefined }
   }
+
   requireContinuation(since.directory, { ...since.latest, scope })
   if (since.latest.recipients !== undefined && requested.recipients === undefined)
     throw backupChainError(
       directory,
       `it would be in clear text, but ${since.directory} is encrypted: pass --recipient`,
     )
+
   const existing = await readChangeLog(fs, directory)
   if (existing !== undefined) return checkResumable(existing, requested, since, options)
   const names = (await fs.list(directory)).map(({ name }) => name)
   const unexpectedName = names.find((name) => name !== logLockFileName && name !== `${logFileName}.new`)
   if (unexpectedName !== undefined) throw backupDirectoryError(directory, `it contains ${unexpectedName}`)
+
   const { id, ts } = since.latest
   if (at !== undefined && ts > at) throw backupChainError(directory, `it would end at ${at}, before its start at ${ts}`)
   const parent = { id, location: referenceTo(directory, since.directory) }

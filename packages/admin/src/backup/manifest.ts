@@ -167,6 +167,7 @@ export function encodeManifest(manifest: Manifest, publicBytesOf: (key: Uint8Arr
         }
       : file,
   )
+
   return {
     product,
     format: manifest.missing.length > 0 ? manifestFormat : 1,
@@ -216,10 +217,12 @@ export function decodeManifest(path: string, fields: Record<string, unknown>): M
   const format = reader.unsignedInteger('format')
   if (format > manifestFormat) throw backupTooNewError(path, format, manifestFormat)
   if (format < 1) throw new BackupCorruptedError(path, 0, 'invalid field format')
+
   const { recipients } = fields
   const isRecipient = (key: unknown): key is string => typeof key === 'string' && recipientPattern.test(key)
   if (recipients !== undefined && !(Array.isArray(recipients) && recipients.every(isRecipient)))
     throw reader.invalidField('recipients')
+
   return {
     id: reader.string('id'),
     apiVersion: reader.oneOf('apiVersion', ['V1', 'V1ttl', 'V2']),

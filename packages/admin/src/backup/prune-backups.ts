@@ -67,19 +67,23 @@ const optionsCheck = is.object<PruneOptions>({ keepSeconds: is.integer(1), confi
 export async function pruneBackups(directory: string, options: PruneOptions): Promise<PruneDecision[] | undefined> {
   checkArgument('directory', directory, is.nonEmptyString)
   checkArgument('options', options, optionsCheck)
+
   const system = systemDeps()
   using storage = openStorage(system)
   const { fs } = storage
   const root = storage.pathOf('directory', directory)
+
   const cutoffMs = system.clock.unixMs() - 1000 * options.keepSeconds
   const planned = await findBackups(fs, root)
   if (planned.length === 0) throw new BackupError('BACKUP_MISSING', `no subdirectory of ${directory} contains a backup`)
   const reasons = chooseKept(planned, cutoffMs)
   const decisions = () => planned.map(({ name, latest }) => ({ name, ts: latest.ts, keptBecause: reasons.get(name) }))
   if (options.confirm !== undefined && !(await options.confirm(decisions()))) return undefined
+
   // A backup may have been started or continued meanwhile.
   const backups = await findBackups(fs, root)
   for (const [name, reason] of chooseKept(backups, cutoffMs)) if (!reasons.has(name)) reasons.set(name, reason)
+
   // A backup goes before those that it continues, so that an interruption leaves no chain without its start.
   const childrenFirst = backups.toSorted(
     (left, right) => ancestorsOf(right, backups).length - ancestorsOf(left, backups).length,
@@ -137,12 +141,14 @@ function chooseKept(backups: readonly FoundBackup[], cutoffMs: number): Map<stri
   const reasons = new Map<string, string>()
   const sourceOf = ({ latest }: FoundBackup) => `${latest.clusterId} ${latest.storeId} ${formatScope(latest.scope)}`
   const timeOf = (ts: Timestamp, { latest }: FoundBackup) => physicalMs(ts) - latest.clockOffsetMs
+
   for (const backup of backups) {
     if (backup.isLink) reasons.set(backup.name, 'it is a symbolic link')
     else if (backup.isUnfinished) reasons.set(backup.name, 'it is unfinished')
     else if (timeOf(backup.latest.ts, backup) >= cutoffMs) reasons.set(backup.name, 'it is within the period')
   }
   for (const backup of backups.filter(({ name }) => reasons.has(name))) keep(reasons, backup, '', backups)
+
   const isRestorable = (backup: FoundBackup) => {
     const chain = [backup, ...ancestorsOf(backup, backups)]
     return chain.some(({ parentId }) => parentId === undefined) && chain.every(({ hasAllFiles }) => hasAllFiles)
@@ -182,6 +188,7 @@ async function deleteUnlessLocked(fs: BackupStorage, path: string): Promise<bool
   const locks = []
   try {
     for (const name of [logLockFileName, lockFileName]) locks.push(await fs.lock(`${path}/${name}`))
+
     const remove = async (directory: string, isOurs: (name: string) => boolean) => {
       for (const { name } of await fs.list(directory))
         if (isOurs(name.replace(/\.new$/, ''))) await fs.remove(`${directory}/${name}`)
@@ -191,6 +198,7 @@ async function deleteUnlessLocked(fs: BackupStorage, path: string): Promise<bool
       await remove(`${path}/${name}`, (each) => isDataFileName(each) || each === 'index.json')
       await removeIfEmpty(`${path}/${name}`)
     }
+
     await remove(path, isDataFileName)
     await fs.syncDirectory(path)
     await remove(path, (name) => [manifestFileName, logFileName, progressFileName].includes(name))
@@ -200,6 +208,7 @@ async function deleteUnlessLocked(fs: BackupStorage, path: string): Promise<bool
   } finally {
     for (const lock of locks) await lock.release()
   }
+
   for (const name of [logLockFileName, lockFileName])
     if (await fs.stat(`${path}/${name}`)) await fs.remove(`${path}/${name}`)
   await removeIfEmpty(path)

@@ -33,6 +33,7 @@ export async function withExpiry({ raw, unixSeconds }: ExpiryClient, pairs: read
       if (ttlSeconds === undefined) results[index] = undefined
       else results[index] = ttlSeconds === 0 ? { key, value } : { key, value, expiresAt: nowSeconds + ttlSeconds }
     })
+
     pending = pending.filter((index) => results[index] !== undefined)
     const values = await raw.batchGet(
       pending.map((index) => results[index]!.key),
@@ -46,6 +47,7 @@ export async function withExpiry({ raw, unixSeconds }: ExpiryClient, pairs: read
       results[index] = value && { ...previous, value }
       if (value !== undefined) changed.push(index)
     }
+
     if (attempt === maxAttempts) break
     pending = changed
   }

@@ -166,6 +166,7 @@ async function prepareRestore(deps: RestoreDeps, options: RestoreTaskOptions) {
   const identity = [requested.lastId, keyspace, tidb, mode, start && toHex(start), end && toHex(end), into]
   const record = new RestoreRecord(cluster.records, JSON.stringify(identity))
   const [unfinished, existing] = [await record.read(), await cluster.keyspaces()]
+
   const prepare = async (unverified: BackupChain) => {
     const whole = await verifyChain(deps, unverified, signal)
     const { apiVersion } = whole.full
@@ -175,11 +176,13 @@ async function prepareRestore(deps: RestoreDeps, options: RestoreTaskOptions) {
     const chain = { ...whole, scope, keyspaces, missing }
     if (scope.owner !== undefined && missing.length > 0)
       throw incompleteError(describeMissing(chain), 'Nothing was written')
+
     const place = (inTarget: readonly Keyspace[]) =>
       placeKeys({ ...chain, apiVersion }, { apiVersion: cluster.apiVersion, keyspaces: inTarget, into })
     const firstKey = await firstKeyIn(cluster, place(existing).segments)
     return { chain, place, existing, record, isResumed: unfinished?.ts === chain.ts, firstKey }
   }
+
   // A followed backup has grown since the interruption. If it follows the target, its end even has the half-restored state.
   if (to === undefined && unfinished?.isLatest && unfinished.ts < requested.ts) {
     const resumed = await prepare(await readChain(fs, directories, unfinished.ts))

@@ -45,6 +45,7 @@ export async function* findDifferences(
       await expected.fill()
       await actual.fill()
       if ((expected.current ?? actual.current) === undefined) break
+
       const nowSeconds = await cluster.unixSeconds()
       const differences: Difference[] = []
       while (!expected.needsFill && !actual.needsFill && (expected.current ?? actual.current) !== undefined) {
@@ -59,6 +60,7 @@ export async function* findDifferences(
       yield differences
     }
   }
+
   meter.finish()
 }
 

@@ -35,6 +35,7 @@ export function planKeyspaces(
     const { name, state } = keyspace
     const current = byName.get(name)
     if (current === undefined) return [{ keyspace, isNew: true }]
+
     const [from, to] = [keyspaceStates.indexOf(current.state), keyspaceStates.indexOf(state)]
     const isFinal = current.state === 'archived' || current.state === 'tombstone'
     if (isFinal && to < from) {
@@ -43,6 +44,7 @@ export function planKeyspaces(
       )
     }
     if (!restoresSettings) return []
+
     // PD does not change the config of an archived keyspace.
     const config = isFinal ? current.config : { ...(policy === 'replace' ? {} : current.config), ...keyspace.config }
     const changesConfig = Object.entries(current.config).some(([key, value]) => config[key] !== value)

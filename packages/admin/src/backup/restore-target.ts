@@ -107,10 +107,12 @@ function placeCluster(source: RestoreSource, target: RestoreTarget): Placement {
   const moves = keyspaces
     .map(({ id }, index) => ({ from: source.keyspaces[index]!.id, to: id }))
     .filter(({ from, to }) => from !== to)
+
   const [vacated, taken] = [new Set(moves.map(({ from }) => from)), new Set(moves.map(({ to }) => to))]
   const unnamed = groups.find(({ owner }) => owner !== 'tidb' && taken.has(owner) && !vacated.has(owner))
   if (unnamed !== undefined)
     throw restoreTargetError(`it has keys under the unnamed keyspace ID ${unnamed.owner}, which is in use`)
+
   const segments: Segment[] = []
   const moved: KeyRange[] = []
   for (const mode of modesOf('V2', scope)) {
@@ -120,9 +122,11 @@ function placeCluster(source: RestoreSource, target: RestoreTarget): Placement {
       if (!taken.has(id)) segments.push({ ...segmentOf(emptyBytes, prefix(id), scope.range), source: undefined })
     for (const id of new Set([...vacated, ...taken])) moved.push(withPrefix(prefix(id)))
   }
+
   const unmoved = gapsOf(moved.sort((left, right) => compareBytes(left.start, right.start)))
   for (const range of rangesOf('V2', scope))
     segments.push(...clip(unmoved, range).map((each) => segmentOf(emptyBytes, emptyBytes, each)))
+
   segments.sort((left, right) => compareBytes(left.source?.start ?? emptyBytes, right.source?.start ?? emptyBytes))
   return { segments, keyspaces }
 }

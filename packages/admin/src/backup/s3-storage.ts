@@ -128,6 +128,7 @@ export class S3Storage implements ObjectStorage {
     // One request reads a small file, so a manifest that is being replaced is seen either before or after.
     const first = await orUndefined(404, this.#download(path, 0))
     if (first === undefined) throw new FileNotFoundError(path)
+
     let part = first
     const readOnly = () => Promise.reject(new FileIoError(path, 'write', 'EBADF'))
     return {
@@ -183,6 +184,7 @@ export class S3Storage implements ObjectStorage {
         Parts.push({ PartNumber, ETag: (await s3.uploadPart({ ...object, UploadId, PartNumber, Body })).ETag })
       })
     }
+
     return {
       sizeBytes: async () => sizeBytes,
       readAt: () => Promise.reject(new FileIoError(path, 'read', 'EBADF')),

@@ -139,6 +139,7 @@ async function findInterruptedBackup(deps: BackupDeps, options: BackupTaskOption
   const { directory, at } = options
   const names = (await fs.list(directory)).map(({ name }) => name)
   if (names.includes(manifestFileName)) throw backupDirectoryError(directory, 'it already contains a complete backup')
+
   const interrupted = await readManifest(fs, directory, progressFileName)
   if (interrupted === undefined) {
     // An interruption can leave the first progress file under its temporary name.
@@ -146,6 +147,7 @@ async function findInterruptedBackup(deps: BackupDeps, options: BackupTaskOption
     if (unexpectedName !== undefined) throw backupDirectoryError(directory, `it contains ${unexpectedName}`)
     return undefined
   }
+
   const requested = await createManifest(deps, options)
   const difference = findSourceDifference(interrupted, requested)
   if (difference !== undefined)
@@ -156,6 +158,7 @@ async function findInterruptedBackup(deps: BackupDeps, options: BackupTaskOption
   const { consistent } = requested
   if (consistent ? !interrupted.consistent : interrupted.since !== undefined)
     throw backupResumeError(directory, 'consistency', consistent ? 'off' : 'on', consistent ? 'on' : 'off')
+
   // The last key of an encrypted file cannot be read here, so the scan starts over.
   const files = interrupted.recipients === undefined ? await findIntactFiles(deps, directory, interrupted.files) : []
   return { ...interrupted, consistent, files }
@@ -262,24 +265,29 @@ class BackupTask {
       const { ts, markTs } = existingLog
       this.#manifest = { ...this.#manifest, ts, ...(markTs > this.#manifest.markTs && { markTs }) }
     }
+
     await this.#safePoint.hold(this.#manifest.ts)
     await this.#mark()
     if (!isResumed && this.#options.at === undefined) await this.#startAfterDeletions()
+
     const { since } = this.#manifest
     // A resumed backup also rewrites the progress file here: the progress file must stop listing corrupted data files
     // before those data files are written again.
     await writeManifest(fs, directory, progressFileName, this.#manifest)
     if (isResumed) await this.#removeUnlistedFiles()
+
     const log = since === undefined ? undefined : (existingLog ?? emptyLog(this.#manifest, since))
     await using writer = log && (await ChangeLogWriter.open(this.#deps, this.#options, log))
     // Stores prefetch the timestamps of raw writes. Only when the feed has passed `since` have all earlier writes landed.
     if (writer !== undefined) await this.#captureChanges(writer, writer.log.since + 1n)
+
     this.#meter.start()
     while (!(await this.#writeDataFiles())) {
       await this.#removeUnlistedFiles()
       this.#meter = this.#createMeter()
     }
     if (writer !== undefined) await this.#captureChanges(writer, await cluster.timestamp())
+
     const { ts } = this.#manifest
     // Check that neither GC, a rollback nor a range deletion has altered the snapshot during the scan.
     await this.#safePoint.hold(ts)
@@ -287,9 +295,11 @@ class BackupTask {
     await this.#mark()
     await this.#checkSnapshot()
     if (retainSeconds !== undefined) await this.#safePoint.hold(ts, retainSeconds)
+
     await writeManifest(fs, directory, manifestFileName, this.#manifest)
     await fs.remove(`${directory}/${progressFileName}`)
     await fs.syncDirectory(directory)
+
     this.#meter.finish()
     if (retainSeconds === undefined) await this.#safePoint.release(ts)
     return this.#manifest
@@ -345,12 +355,14 @@ class BackupTask {
     const disconnectCount = this.#history?.disconnectCount
     let writer: DataFileWriter | undefined
     let hasRawKeys = false
+
     // Unlike a snapshot read, a raw read may have returned a write that a rollback has undone before the next mark.
     const mustRestart = () => {
       if (!hasRawKeys || this.#history?.disconnectCount === disconnectCount) return false
       this.#maxRawFileBytes = Math.max((writer?.sizeBytes ?? 0) / 2, minRawFileBytes)
       return true
     }
+
     const finishFile = async () => {
       await this.#mark()
       if (mustRestart()) return false
@@ -359,6 +371,7 @@ class BackupTask {
       writer = undefined
       return true
     }
+
     try {
       for (const range of clip(liveRangesOf(this.#manifest), { start, end: emptyBytes })) {
         const isRaw = since !== undefined && keyModeOf(range.start) === 'raw'
@@ -367,6 +380,7 @@ class BackupTask {
           signal?.throwIfAborted()
           await this.#safePoint.renewIfDue(ts)
           if (mustRestart()) return false
+
           for (const pair of pairs) {
             writer ??= await DataFileWriter.create(
               this.#deps,
@@ -403,12 +417,14 @@ class BackupTask {
     } catch (error) {
       if (!isDataError(error) || !mayOmitKeyspaces(this.#manifest)) throw error
     }
+
     for (const owner of [...(await cluster.keyspaces()).map(({ id }) => id), 'tidb' as const]) {
       const [own] = clip(rangesOfOwner(owner), { start, end: range.end })
       if (own === undefined) continue
       for (const unnamed of clip([range], { start, end: own.start })) yield* cluster.scan({ range: unnamed, ts })
       start = own.end
       if (this.#manifest.missing.some((each) => each.owner === owner)) continue
+
       try {
         yield* cluster.scan({ range: own, ts })
       } catch (error) {
@@ -421,6 +437,7 @@ class BackupTask {
         this.#manifest = { ...this.#manifest, missing: [...this.#manifest.missing, missing] }
       }
     }
+
     for (const unnamed of clip([range], { start, end: range.end })) yield* cluster.scan({ range: unnamed, ts })
   }
 

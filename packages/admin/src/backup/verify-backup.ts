@@ -61,6 +61,7 @@ export async function verifyChain(deps: VerifyDeps, chain: BackupChain, signal?:
   const { directory, full, spans } = chain
   const logs = spans.map(({ directory, log }) => ({ directory, recipients: log.recipients }))
   checkIdentities([{ directory, recipients: full.recipients }, ...logs], deps.identities)
+
   const meter = new ProgressMeter(deps, 'verifying', spans.length === 0 ? totalChecksum(full).bytes : undefined)
   const groups = new Map<number, KeyGroup>()
   const count = (mutations: readonly Mutation[]) => {
@@ -76,10 +77,12 @@ export async function verifyChain(deps: VerifyDeps, chain: BackupChain, signal?:
     meter.add(mutations.length, bytes)
     return mutations.length
   }
+
   for await (const pairs of readPairs(deps, directory, full)) count(pairs)
   let changeCount = 0
   for (const span of spans) for await (const changes of readChanges(deps, span)) changeCount += count(changes)
   meter.finish()
+
   return { ...chain, changeCount, groups: [...groups.values()], keyspaces: keyspacesOf(chain, [...groups.values()]) }
 }
 

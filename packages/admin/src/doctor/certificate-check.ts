@@ -13,12 +13,14 @@ const handshakeTimeoutMs = 3000
 export async function checkCertificates(options: PdHttpOptions): Promise<Finding[]> {
   const { security, endpoints } = options
   if (security === undefined) return []
+
   const read = async (path?: string, pem = '') => (path === undefined ? pem : readFile(path, 'utf8').catch(() => ''))
   const [ca, cert, key] = await Promise.all([
     read(security.caPath, security.ca),
     read(security.certPath, security.cert),
     read(security.keyPath, security.key),
   ])
+
   const addresses = new Set([...endpoints, ...(await listNodes(options))].map((each) => each.replace(/^\w+:\/\//, '')))
   const served = [...addresses].map(async (address) => [address, await fetchCertificate(address, cert, key)] as const)
   const certificates = [
@@ -26,6 +28,7 @@ export async function checkCertificates(options: PdHttpOptions): Promise<Finding
     [security.certPath ?? 'the client certificate', cert],
     ...(await Promise.all(served)),
   ]
+
   const now = systemDeps().clock.unixMs()
   return certificates.flatMap(([location, pem]): Finding[] => {
     const expiryMs = firstExpiryMs(pem)

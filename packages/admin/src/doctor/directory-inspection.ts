@@ -100,6 +100,7 @@ export class DirectoryInspection {
     // If the marker file does not list pd/ among its subdirectories, the store uses an external PD.
     const isPdExpected = this.#pdDirectory !== undefined || (marker?.parts.includes(placementDriverDirectory) ?? true)
     const pd = await this.#checkPlacementDriver(isPdExpected)
+
     const isCustom = marker === undefined ? looksCustom : marker.engine === 'custom'
     const { store, records } = isCustom ? await this.#skipEngine(marker) : await this.#checkEngine()
     if (store !== undefined && store.identity === undefined && marker?.clusterId !== undefined) {
@@ -113,9 +114,11 @@ export class DirectoryInspection {
       })
     }
     await checkRaftLog(this.#deps.fs, this.#path, marker, this.#findings)
+
     const clusterIds = { marker: marker?.clusterId, pd: pd?.clusterId, kv: store?.identity?.clusterId }
     this.#checkClusterIds(clusterIds)
     if (store !== undefined && pd !== undefined) compareStoreWithPd(store, pd, this.#findings)
+
     return {
       directory: this.#path,
       findings: this.#findings.all,
@@ -183,6 +186,7 @@ export class DirectoryInspection {
       })
       return undefined
     }
+
     if (records === undefined) {
       if (!isExpected) return undefined
       const detail = 'the PD metadata is missing'
@@ -196,6 +200,7 @@ export class DirectoryInspection {
         advice: 'no action needed: it was never acknowledged, and the next start removes it',
       })
     }
+
     const aheadMs = (records?.timestampLimitMs ?? 0) - this.#deps.clock.unixMs()
     if (aheadMs > maxTimestampWindowMs) {
       this.#findings.add({

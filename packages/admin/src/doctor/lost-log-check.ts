@@ -45,6 +45,7 @@ export async function checkLostLogs(
 ): Promise<void> {
   const logDirectory = await findLogDirectory(deps.fs, directory)
   if (logDirectory === undefined) return
+
   const location = `${directory}/${logDirectory}`
   await copyDirectory(location, tempPath)
   let logEngine: RaftLogEngine | undefined
@@ -85,6 +86,7 @@ export async function skipLostLogs(
 ): Promise<readonly string[]> {
   const logDirectory = await findLogDirectory(deps.fs, directory)
   if (logDirectory === undefined) return []
+
   const [enginePath, logPath] = [`${directory}/${engineDirectory}`, `${directory}/${logDirectory}`]
   const [engineBackupPath, logBackupPath] = [
     `${enginePath}.before-${backupSuffix}`,
@@ -95,6 +97,7 @@ export async function skipLostLogs(
   if ((await deps.fs.stat(engineBackupPath)) === undefined) await copyEngineFiles(files, engineBackupPath)
   await copyDirectory(logPath, logBackupPath)
   await deps.fs.syncDirectory(engineBackupPath)
+
   const engine = await files.open({ path: files.path })
   try {
     const logEngine = await openLog(deps, logPath, logDirectory)

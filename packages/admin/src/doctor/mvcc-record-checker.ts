@@ -78,15 +78,18 @@ export class MvccRecordChecker {
     const values = this.#scan('default', (key) =>
       hasRawVersions && keyModeOf(key) === 'raw' ? undefined : valueEntry(key),
     )
+
     let [lock, write, value] = [await locks.next(), await writes.next(), await values.next()]
     for (;;) {
       const key = minKey([lock.value?.key, write.value?.key, value.value?.key])
       if (key === undefined) break
+
       const heldLock = hasKey(lock.value, key) ? lock.value.record : undefined
       if (heldLock !== undefined) {
         await this.#checkPrimary(key, heldLock)
         lock = await locks.next()
       }
+
       /**
        * Maps the `start_ts` of each value that must exist in the default CF to the kind of record that refers to it.
        */
@@ -101,15 +104,18 @@ export class MvccRecordChecker {
         startTimestamps.add(record.startTs)
         if (record.kind === 'put' && record.shortValue === undefined) expectedValues.set(record.startTs, 'write record')
       }
+
       for (; hasKey(value.value, key); value = await values.next()) {
         if (!expectedValues.delete(value.value.ts)) this.#orphanCount++
       }
+
       // A crash can interrupt the deletion of a removed replica, or the application of a snapshot, between two column
       // families. Such keys are in none of the store's regions, and the next start deletes or replaces them.
       if (expectedValues.size > 0 && !this.#regions.some(({ startKey, endKey }) => keyInRange(key, startKey, endKey)))
         continue
       for (const [startTs, referrer] of expectedValues) this.#findings.add(missingValueFinding(key, startTs, referrer))
     }
+
     if (this.#orphanCount > 0) this.#findings.add(orphanedValuesFinding(this.#orphanCount))
     return { locks: this.#lockCount, writes: this.#writeCount, values: this.#valueCount }
   }

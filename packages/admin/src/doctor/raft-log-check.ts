@@ -30,6 +30,7 @@ export async function checkRaftLog(
   const isCustom =
     marker === undefined ? !(await isEmptyOrMissing(fs, customPath)) : (await fs.stat(customPath)) !== undefined
   if (listed.length === 0 && isCustom) skipCustomLog(customPath, findings)
+
   for (const logDirectory of listed) {
     const location = `${directory}/${logDirectory}`
     if (await isEmptyOrMissing(fs, location)) {

@@ -28,6 +28,7 @@ export async function repairDirectory(
   const backupSuffix = new Date(deps.clock.unixMs()).toISOString().replaceAll(':', '-')
   const actions: string[] = []
   const [enginePath, backupPath] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.before-${backupSuffix}`]
+
   if (kinds.has('accept-lost-writes')) {
     const files = await findEngineFiles(deps.fs, path)
     await copyEngineFiles(files, backupPath)
@@ -35,7 +36,9 @@ export async function repairDirectory(
     await files.resetSyncMarker(files.path)
     actions.push(`${enginePath} continues from its last intact state; the old files are in ${backupPath}`)
   }
+
   if (kinds.has('skip-lost-log')) actions.push(...(await skipLostLogs(deps, path, backupSuffix)))
+
   if (kinds.has('rewrite-marker')) {
     const markerBackupPath = await backUpMarker(deps, path, backupSuffix)
     await writeMarker(deps.fs, path, await rebuildMarker(deps, path, report))

@@ -28,6 +28,7 @@ export async function checkStoreRecords(engine: KvEngine, findings: FindingList)
     const { message: detail } = error
     findings.add({ severity: 'error', code: 'STORE_RECORD_CORRUPTED', location, detail, advice: restoreAdvice })
   }
+
   let identity: StoreIdentity | undefined
   let apiVersion: ApiVersionName = 'V1'
   let regions: readonly Region[] = []
@@ -40,6 +41,7 @@ export async function checkStoreRecords(engine: KvEngine, findings: FindingList)
   } catch (error) {
     reportCorruption('store ident', error)
   }
+
   try {
     regions = await loadRegions(engine)
   } catch (error) {
@@ -55,6 +57,7 @@ export function compareStoreWithPd(
   findings: FindingList,
 ): void {
   if (identity === undefined) return
+
   const advice = 'start the node: it registers itself. If that fails, pd/ is older than kv/: restore the newer pd/'
   if (pd.isBootstrapped && !pd.stores.some(({ id }) => id === identity.storeId)) {
     findings.add({
@@ -65,6 +68,7 @@ export function compareStoreWithPd(
       advice,
     })
   }
+
   for (const region of regions) {
     if (!pd.isBootstrapped || pd.regions.some(({ id }) => id === region.id)) continue
     findings.add({
@@ -75,6 +79,7 @@ export function compareStoreWithPd(
       advice: 'no action needed: the node reports its regions when it starts',
     })
   }
+
   for (const [left, right] of findOverlaps(regions)) {
     findings.add({
       severity: 'error',

@@ -105,9 +105,11 @@ async function planGc({ placementDriver, pdHttp, client }: AdminConnection, keep
   const limit = (timestamp: Timestamp, holder: string) => {
     if (timestamp < safePoint) [safePoint, heldBackBy] = [timestamp, holder]
   }
+
   // The outcome of a transaction may be recorded in a version that is about to be removed.
   const { oldestAliveStartTs } = await client.resolveLocksBefore(safePoint)
   if (oldestAliveStartTs !== undefined) limit(oldestAliveStartTs - 1n, `the open transaction ${oldestAliveStartTs}`)
+
   // The timestamps would lose digits as JSON numbers.
   const { text } = await pdHttp.getRaw('/pd/api/v1/gc/safepoint')
   const listed: { service_gc_safe_points: { service_id: string; safe_point: string }[] | null } = JSON.parse(
@@ -115,7 +117,9 @@ async function planGc({ placementDriver, pdHttp, client }: AdminConnection, keep
   )
   for (const { service_id: id, safe_point: timestamp } of listed.service_gc_safe_points ?? [])
     if (id !== 'gc_worker' && id !== builtInGcServiceId) limit(BigInt(timestamp), `the service safe point of "${id}"`)
+
   if (safePoint < previousSafePoint) safePoint = previousSafePoint
+
   const [marker] = await placementDriver.records.read(externalGcMarkerKey)
   // Upstream PD writes no marker.
   const hasTidb = marker?.text === tidbGcMarker || (await placementDriver.records.read(tidbServersPrefix)).length > 0

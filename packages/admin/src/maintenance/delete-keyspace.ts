@@ -83,6 +83,7 @@ async function deleteInFirstRegion(
   const route = await placementDriver.regionByKey(encodeBytes(startKey))
   const store = route?.leader && (await placementDriver.store(route.leader.storeId))
   if (!store) return 'a region has no leader'
+
   const { id: regionId, epoch: regionEpoch, endKey: regionEnd } = route.region
   const endKey = regionEnd.length > 0 && compareBytes(regionEnd, encodeBytes(end)) < 0 ? firstKeyFrom(regionEnd) : end
   const peer = peerToMessage(route.leader!)
@@ -94,6 +95,7 @@ async function deleteInFirstRegion(
     requestSource: backupSource,
   })
   const [fields, options] = [{ context, startKey, endKey }, { timeoutMs: requestTimeoutMs }]
+
   try {
     const { regionError, error } = await (mode === 'raw'
       ? rpc.unary(store.address, tikvMethods.rawDeleteRange, RawDeleteRangeRequest.create(fields), options)

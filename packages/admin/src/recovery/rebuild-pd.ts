@@ -131,10 +131,12 @@ export async function rebuildPd(directory: string, options: PdRebuildOptions): P
   checkArgument('directory', directory, is.nonEmptyString)
   checkArgument('options', options, optionsCheck)
   checkArgument('options.confirm', options.confirm, is.function)
+
   const deps = systemDeps()
   const { fs } = deps
   const path = normalizeDirectoryPath(directory)
   const pdPath = `${path}/${placementDriverDirectory}`
+
   for (let parent = resolve(path); parent !== dirname(parent); ) {
     parent = dirname(parent)
     if ((await fs.stat(`${parent}/${markerFileName}`)) ?? (await fs.stat(`${parent}/STORES`)))
@@ -143,6 +145,7 @@ export async function rebuildPd(directory: string, options: PdRebuildOptions): P
         `${path} is inside the data directory ${parent}: pass that directory instead`,
       )
   }
+
   const hasPdDirectory = (await fs.stat(pdPath)) !== undefined
   const locks = [await lockMachine(fs, path)]
   try {
@@ -155,17 +158,20 @@ export async function rebuildPd(directory: string, options: PdRebuildOptions): P
         surveys.push(await surveySurvivor(deps, source, { tempDirectory: options.tempDirectory }))
       }
     }
+
     const { plan, rebuilt } = planRebuild(deps, surveys, options)
     await checkPdIsDown(surveys, plan.clusterId)
     const hasFiles = (await fs.stat(`${pdPath}/metadata.log`)) !== undefined
     const backupSuffix = hasFiles ? `.before-recovery-${physicalMs(plan.timestampFloor)}` : undefined
     if (!(await options.confirm({ ...plan, directory: pdPath, backupSuffix }))) return false
+
     if (!hasPdDirectory) {
       await fs.createDirectory(pdPath)
       for (const parent of [path, `${path}/..`]) await fs.syncDirectory(parent)
       const lock = await fs.lock(`${pdPath}/LOCK`)
       locks.push({ [Symbol.asyncDispose]: () => lock.release() })
     }
+
     if (hasFiles) await copyFile(`${pdPath}/metadata.log`, `${pdPath}/metadata.log${backupSuffix}`)
     await rebuilt.write(fs, pdPath)
     // The old member's Raft log goes last: a repeated call needs it until the metadata is replaced.
@@ -212,6 +218,7 @@ function planRebuild(deps: ReturnType<typeof systemDeps>, surveys: readonly Surv
   const members = surveys.flatMap(({ pd, origin }) => (pd?.isBootstrapped ? [{ ...pd, origin }] : []))
   const clusterId = commonClusterId(surveys)
   const newest = members.toSorted(byPosition).at(-1)
+
   const highest = (values: readonly number[]) => values.reduce((left, right) => Math.max(left, right), 0)
   const { knownMs, warnings: timeWarnings } = findClusterTime(deps.clock.unixMs(), surveys, options)
   const timestampFloorMs = knownMs + timestampMarginMs
@@ -219,6 +226,7 @@ function planRebuild(deps: ReturnType<typeof systemDeps>, surveys: readonly Surv
   // store has recorded a new one. The upper half of a cluster id is its creation time in seconds.
   const ageMs = Math.max(0, timestampFloorMs - Number(clusterId >> 32n) * 1000)
   const idFloor = highest([...stores, ...members].map(({ highestId }) => highestId).concat(options.minId ?? 0))
+
   const names = new Map(Object.entries(options.keyspaces ?? {}).map(([name, id]) => [id, name]))
   const keyspaceIds = new Set([...names.keys(), ...stores.flatMap((store) => store.keyspaceIds)])
   const floors = { idFloor: idFloor + idMargin + ageMs, timestampFloorMs }
@@ -232,6 +240,7 @@ function planRebuild(deps: ReturnType<typeof systemDeps>, surveys: readonly Surv
     },
     deps.random,
   )
+
   const warnings = [...surveys.flatMap((survey) => survey.warnings), ...timeWarnings]
   const surveyedStores = [...new Set(stores.map(({ storeId }) => storeId))].sort((left, right) => left - right)
   const plan = {
@@ -262,6 +271,7 @@ function findClusterTime(nowMs: number, surveys: readonly Survey[], options: PdR
       })),
     ])
     .reduce((left, right) => (right.timeMs > left.timeMs ? right : left), { source: '--min-timestamp', timeMs: minMs })
+
   const describe = (timeMs: number) =>
     `${new Date(timeMs).toISOString()}, ${Math.round((timeMs - nowMs) / 1000)} s ahead of this machine's clock`
   const finding = `${latest.source} has the time ${describe(latest.timeMs)}.`
@@ -272,8 +282,10 @@ function findClusterTime(nowMs: number, surveys: readonly Survey[], options: PdR
       `nothing was changed. ${finding} Moving the cluster's time there cannot be undone: keys whose TTL ends before then would expire, in all keyspaces. If this machine's clock is wrong, correct it. Otherwise pass --future-timestamps accept if PD had reached that time, or --future-timestamps ignore if it had not`,
     )
   }
+
   const surveyedMs = options.futureTimestamps === 'ignore' ? Math.min(latest.timeMs, limitMs) : latest.timeMs
   const knownMs = Math.max(trustedMs, minMs, surveyedMs)
+
   const warnings: string[] = []
   if (knownMs < latest.timeMs)
     warnings.push(`${finding} It is ignored: a version in the future is invisible, and blocks writes of its key.`)

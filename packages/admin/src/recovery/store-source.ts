@@ -81,6 +81,7 @@ export async function keyspacesWithData(reader: EngineReader): Promise<Keyspace[
       cursor.close()
     }
   }
+
   return [...ids]
     .sort((left, right) => left - right)
     .map((id) => (id === 0 ? defaultKeyspace : { ...defaultKeyspace, id, name: `recovered-${id}` }))
@@ -114,6 +115,7 @@ export async function decideLocks(reader: EngineReader, ranges: readonly KeyRang
     if (isEncodedFrom(key, lock.primary)) txn.asyncKeyCount = lock.secondaries.length + 1
     if (lock.minCommitTs > highestTs) highestTs = lock.minCommitTs
   }
+
   // An async-commit transaction is committed once all its keys are locked.
   const committed = new Set([...locked].flatMap(([ts, txn]) => (txn.count === txn.asyncKeyCount ? [ts] : [])))
   const rolledBack = new Set<Timestamp>()
@@ -122,6 +124,7 @@ export async function decideLocks(reader: EngineReader, ranges: readonly KeyRang
     if (locked.has(startTs)) (kind === 'rollback' ? rolledBack : committed).add(startTs)
     if (kind !== 'rollback' && tsOf(key) > highestTs) highestTs = tsOf(key)
   }
+
   for (const startTs of committed) rolledBack.delete(startTs)
   const undecided = new Set([...locked.keys()].filter((startTs) => !committed.has(startTs) && !rolledBack.has(startTs)))
   return { committed, rolledBack, undecided, highestTs }

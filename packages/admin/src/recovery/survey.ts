@@ -133,6 +133,7 @@ async function surveyStore(store: StoppedStore): Promise<StoreSurvey> {
   const keyspaceIds = new Set(apiVersion === 'V2' ? regions.flatMap(keyspaceOfRegion) : [])
   let highest = 0n
   let highestKey = emptyBytes
+
   // Before API V2, the default column family has no timestamp that a lock or write record does not have too.
   for (const cf of apiVersion === 'V2' ? (['lock', 'write', 'default'] as const) : (['lock', 'write'] as const)) {
     const cursor = engine.iterate(cf, { lowerBound: dataMinKey, upperBound: dataMaxKey, keysOnly: cf === 'default' })
@@ -159,6 +160,7 @@ async function surveyStore(store: StoppedStore): Promise<StoreSurvey> {
       cursor.close()
     }
   }
+
   const highestId = regions.reduce(
     (id, region) => Math.max(id, region.id, ...region.peers.flatMap((peer) => [peer.id, peer.storeId])),
     Math.max(storeId, store.replay?.highestId ?? 0),
