@@ -48,6 +48,7 @@ export function accessCommand(): Command {
     )
   }
   const identity = () => new Argument('<identity>', 'common name of a certificate')
+
   subcommand('grant', 'Give a role to an identity. On a keyspace, read and write replace each other.', grant)
     .addArgument(identity())
     .addArgument(new Argument('<role>').choices(roles))
@@ -76,6 +77,7 @@ export function accessCommand(): Command {
   )
     .argument('<backup>', 'directory or s3:// URL of the newest backup')
     .option('--dry-run', 'only print the grants')
+
   for (const command of access.commands) rejectRepeatedFlags(command)
   return access
 }
@@ -148,6 +150,7 @@ async function revoke(cluster: AccessCluster, { keyspace }: AccessFlags, identit
       'STRATAKV_ACCESS',
       `nothing to revoke: ${membership ?? `${identity} has ${describeGrants(before)}`}`,
     )
+
   const knowsToken = before?.some((each) => isRevoked(each) && (each.role === 'admin' || each.role === 'member'))
   let result: readonly Grant[] = []
   await change(cluster, () =>
@@ -158,6 +161,7 @@ async function revoke(cluster: AccessCluster, { keyspace }: AccessFlags, identit
   )
   print(`${identity} has ${describeGrants(result)}`)
   if (membership !== undefined) throw new CommandError('STRATAKV_ACCESS', `not fully revoked: ${membership}`)
+
   if (!knowsToken) return
   await cluster.rotateToken().catch((cause) => {
     const message = `${identity} may still know the dashboard token: run \`stratakv dashboard token --new\` with the certificate of a node or of another administrator`
@@ -196,6 +200,7 @@ async function setMode(cluster: AccessCluster, { force }: AccessFlags, mode: 'au
 async function restore(cluster: AccessCluster, { dryRun }: AccessFlags, location: string): Promise<void> {
   const backedUp = Object.entries((await describeBackup(location)).grants)
   if (backedUp.length === 0) throw new CommandError('STRATAKV_ACCESS', `${location} has no grants`)
+
   const known = (await cluster.policy()).grants
   const planned = new Map<string, Grant[]>()
   for (const [identity, text] of backedUp) {
@@ -207,6 +212,7 @@ async function restore(cluster: AccessCluster, { dryRun }: AccessFlags, location
       print(`${identity} keeps its current grants`)
       continue
     }
+
     // A restore may have given a keyspace another ID.
     const here: Grant[] = []
     for (const { role, keyspace } of grants) {
@@ -220,9 +226,11 @@ async function restore(cluster: AccessCluster, { dryRun }: AccessFlags, location
     }
     planned.set(identity, here)
   }
+
   for (const [identity, grants] of planned)
     print(`${identity} ${dryRun ? 'would get' : 'gets'} ${describeGrants(grants)}`)
   if (dryRun) return
+
   await change(cluster, async () => {
     for (const [identity, grants] of planned) await cluster.update(identity, (current) => current ?? grants)
   })

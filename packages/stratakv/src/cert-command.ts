@@ -42,6 +42,7 @@ export function certCommand(): Command {
           for (const each of names) process.stdout.write(await issue(each, flags))
         }),
       )
+
   return new Command('cert')
     .description('Create a certificate authority (CA), and issue certificates for mutual TLS.')
     .addCommand(

@@ -74,11 +74,13 @@ export async function issueCertificate(
   if (issuerKey.asymmetricKeyDetails?.namedCurve !== 'prime256v1') throw new Error('its key is not an ECDSA P-256 key')
   if (issuer.notAfter.getTime() <= systemClock().unixMs())
     throw new Error(`it expired at ${issuer.notAfter.toISOString()}`)
+
   const pkcs8 = issuerKey.export({ type: 'pkcs8', format: 'der' })
   const { keys, key, name, validity, keyId } = await prepare(request)
   const { hosts } = request
   const issuerKeyId = issuer.getExtension(SubjectKeyIdentifierExtension)?.keyId
   const alternativeNames = hosts?.map((value) => ({ type: isIP(value) ? 'ip' : 'dns', value }) as const)
+
   const certificate = await X509CertificateGenerator.create({
     subject: name,
     issuer: issuer.subjectName,

@@ -51,6 +51,7 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
     const security = toSecurityOptions(flags)
     const pd = flags.pd === undefined ? undefined : { endpoints: parseEndpoints(flags.pd), security }
     if (pd === undefined && security !== undefined) throw new InvalidArgumentError('the TLS flags', 'need --pd')
+
     if (pd !== undefined && flags.dataDir === undefined) {
       if (flags.repair || flags.scratch) throw new InvalidArgumentError('--repair and --scratch', 'need --data-dir')
       const findings = await inspectCluster(pd)
@@ -61,9 +62,11 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
       process.exitCode = exitCodeOf(findings)
       return
     }
+
     const platform = await probePlatform(directory)
     // This is printed first, because it also helps if there is no directory that can be checked.
     if (!flags.json) process.stdout.write(formatPlatform(platform))
+
     const inspect = async (path: string, pdDirectory?: string): Promise<DoctorReport> => {
       const inspected = await inspectDataDirectory(path, {
         pdDirectory,
@@ -80,6 +83,7 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
       const clusterFindings = pd === undefined ? uncheckedCluster(inspected) : await inspectCluster(pd, inspected.facts)
       return { ...inspected, findings: [...inspected.findings, ...clusterFindings] }
     }
+
     const report = (await inspectMachine(directory, inspect)) ?? (await inspect(directory))
     process.stdout.write(`${flags.json ? formatDoctorJson({ ...report, platform }) : formatDoctorReport(report)}\n`)
     process.exitCode = exitCodeOf(report.findings)
@@ -132,6 +136,7 @@ async function inspectMachine(
 ): Promise<MachineReport | undefined> {
   const state = await readMachineState(directory)
   if (state === undefined) return undefined
+
   const fs = createNodeFileSystem()
   const lock = await lockDirectory(fs, directory)
   try {
@@ -147,10 +152,12 @@ async function inspectMachine(
           advice: 'restore it, or first remove its store from PD and then create an empty directory in its place',
         }),
       )
+
     const stores: DoctorReport[] = []
     for (const path of numbers.map((number) => storeDirectory(directory, number)))
       if (!(await isEmptyOrMissing(fs, path)))
         stores.push(await inspect(path, state.hasPd ? `${directory}/pd` : undefined))
+
     // Each store repeats the findings about PD and the cluster.
     const all = [...missing, ...stores.flatMap((store) => store.findings)]
     return { directory, findings: [...new Map(all.map((each) => [JSON.stringify(each), each])).values()], stores }

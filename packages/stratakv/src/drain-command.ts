@@ -42,6 +42,7 @@ function drain(idOrAddress: string, flags: DrainFlags): Promise<void> {
       parseSecondsFlag('--timeout', flags.timeout) * 1000,
       parseSecondsFlag('--for', flags.for),
     ]
+
     const clock = systemClock()
     const progress = new ProgressLine(process.stderr, clock)
     const pd = new PdHttpClient({ endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) })
@@ -52,6 +53,7 @@ function drain(idOrAddress: string, flags: DrainFlags): Promise<void> {
       progress.end()
       process.stdout.write(`${text}\n`)
     }
+
     try {
       if (flags.undo) {
         const wasDrained = await drainer.end(target)
@@ -63,11 +65,13 @@ function drain(idOrAddress: string, flags: DrainFlags): Promise<void> {
         print(`${name} has restarted and caught up`)
         return
       }
+
       const outcome = await drainer.begin(target, durationSeconds)
       if (outcome === 'already-evicted')
         print(`${name}: evict-leader-scheduler is already evicting its leaders; that eviction does not expire`)
       else print(`${name}: evicting leaders until it restarts, for at most ${flags.for}`)
       if (!flags.wait) return
+
       try {
         for (const { store } of await drainer.awaitStoppable(target, timeoutMs))
           print(

@@ -61,6 +61,7 @@ async function importLines(file: string | undefined, flags: ImportFlags): Promis
   const input = handle?.createReadStream({ autoClose: false }) ?? process.stdin
   // This keeps the bytes, so that invalid UTF-8 can be rejected with its line.
   input.setEncoding('latin1')
+
   const commit = (pairs: readonly KeyValue[]) =>
     client.txn((txn) => {
       for (const { key, value: prefixed } of pairs) {
@@ -70,6 +71,7 @@ async function importLines(file: string | undefined, flags: ImportFlags): Promis
         else putRecord(txn, key, { value, expiresAtMs: Number.isNaN(expiresAtMs) ? undefined : expiresAtMs })
       }
     })
+
   const progress = new ProgressLine(process.stderr, systemClock())
   const count = await client
     .import(parseLines(input, flags), { commit, onProgress: ({ count }) => progress.show(`imported ${count} keys`) })
@@ -101,6 +103,7 @@ async function* parseLines(input: NodeJS.ReadableStream, { hex }: ImportFlags): 
       if (line.trim() === '') continue
       const row: Row = JSON.parse(line)
       checkArgument('row', row, rowCheck)
+
       const sources = fieldSources(line)
       const isNotation = typeof row.key === 'string'
       const textOf = (name: 'key' | 'value') =>
@@ -110,6 +113,7 @@ async function* parseLines(input: NodeJS.ReadableStream, { hex }: ImportFlags): 
       if (row.isExpired && row.expiresAt === undefined) throw new Error('isExpired needs expiresAt')
       if (row.expiresAt !== undefined && (hex || !isTupleKey(key)))
         throw new Error('only a tuple key can have expiresAt')
+
       const value = Buffer.concat([new Uint8Array(expiryBytes), format.parseValue(textOf('value'))])
       value.writeDoubleBE(Date.parse(row.expiresAt ?? ''))
       pair = { key, value }

@@ -45,11 +45,13 @@ export function keyspaceCommand(): Command {
     .option('--json', 'print JSON')
   const createSubcommand = (name: string, description: string) =>
     new Command(name).description(description).configureHelp({ showGlobalOptions: true })
+
   keyspace.addCommand(
     createSubcommand('list', 'List all keyspaces.').action((_, command: Command) =>
       runAndPrint(command, async (pd) => listKeyspaces(pd)),
     ),
   )
+
   keyspace.addCommand(
     createSubcommand('create', 'Create a keyspace.')
       .argument('<name>', 'up to 20 letters, digits, - and _')
@@ -60,6 +62,7 @@ export function keyspaceCommand(): Command {
         ]),
       ),
   )
+
   keyspace.addCommand(
     createSubcommand('config', 'Change the config of a keyspace.')
       .argument('<name>', 'name of the keyspace')
@@ -78,12 +81,14 @@ export function keyspaceCommand(): Command {
         }),
       ),
   )
+
   keyspace.addCommand(
     createSubcommand(
       'usage',
       'Show the size and limits of each keyspace, and its traffic since the stores started.',
     ).action((_, command: Command) => withErrorReporting(() => printUsage(command.optsWithGlobals()))),
   )
+
   keyspace.addCommand(
     createSubcommand('limit', 'Set limits of a keyspace. `none` removes one. They apply within 2 s.')
       .argument('<name>', 'name of the keyspace')
@@ -96,6 +101,7 @@ export function keyspaceCommand(): Command {
         ]),
       ),
   )
+
   keyspace.addCommand(
     withConfirmationFlags(
       createSubcommand('delete', 'Delete a keyspace with its data and grants, or resume that. Asks first.'),
@@ -105,6 +111,7 @@ export function keyspaceCommand(): Command {
         withErrorReporting(() => runDelete(name, command.optsWithGlobals())),
       ),
   )
+
   keyspace.addCommand(
     createSubcommand(
       'tombstone',
@@ -120,6 +127,7 @@ export function keyspaceCommand(): Command {
         }),
       ),
   )
+
   for (const [command, state, description] of stateCommands) {
     keyspace.addCommand(
       createSubcommand(command, description)
@@ -173,6 +181,7 @@ async function printUsage(flags: KeyspaceFlags): Promise<void> {
     return []
   })
   const samples = (await Promise.all(metricsByStore)).flat()
+
   const keyspaces = (await listKeyspaces(pd)).filter(({ state }) => state !== 'TOMBSTONE')
   const rows = []
   for (const { id, name, config } of [...keyspaces, { id: 'tidb', name: '(TiDB)', config: undefined } as const]) {
@@ -186,6 +195,7 @@ async function printUsage(flags: KeyspaceFlags): Promise<void> {
       limits: Object.fromEntries(limits),
     })
   }
+
   const cells = rows.map((row) => [
     row.name,
     formatBytes(row.sizeBytes),
@@ -206,6 +216,7 @@ async function runDelete(name: string, flags: KeyspaceFlags & ConfirmationFlags)
   const pd = new PdHttpClient(cluster)
   const { id } = await pd.callV2<KeyspaceResponse>('GET', keyspacePath(name))
   if (id === 0) throw new CommandError('STRATAKV_FLAG_VALUE', 'the keyspace DEFAULT cannot be deleted')
+
   await using access = new AccessCluster(cluster.endpoints, cluster.security)
   const findGrantees = async () =>
     [...(await access.policy()).grants].flatMap(([identity, text]) =>
@@ -221,9 +232,11 @@ async function runDelete(name: string, flags: KeyspaceFlags & ConfirmationFlags)
     ],
   }
   if (!(await confirmPlan(flags, plan, flags.json ? process.stderr : process.stdout))) return
+
   for (const identity of await findGrantees())
     await access.update(identity, (grants = []) => grants.filter(({ keyspace }) => keyspace?.id !== id))
   await deleteKeyspace(cluster, name)
+
   const deleted = await pd.callV2<KeyspaceResponse>('GET', keyspacePath(name))
   process.stdout.write(flags.json ? `${JSON.stringify([deleted], undefined, 2)}\n` : `deleted keyspace ${name}\n`)
 }

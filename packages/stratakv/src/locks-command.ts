@@ -65,6 +65,7 @@ function showLocks(flags: LocksFlags): Promise<void> {
     const security = toSecurityOptions(flags)
     const rpc = grpcRpc(deps, security === undefined ? {} : { security })
     const placementDriver = new PdClient({ ...deps, rpc }, { endpoints: parseEndpoints(flags.pd), failFast: true })
+
     try {
       const stores = await placementDriver.stores({ includeTombstones: false })
       const token = await readToken(placementDriver.records, deps.random)
@@ -73,6 +74,7 @@ function showLocks(flags: LocksFlags): Promise<void> {
           async (store): Promise<StoreLocks> => ({ storeId: store.id, locks: await fetchLocks(store, token, flags) }),
         ),
       )
+
       if (flags.json) {
         for (const { storeId, locks } of storeLocks) {
           const result = locks instanceof Error ? { error: locks.message } : locks
@@ -98,6 +100,7 @@ async function fetchLocks(
 ): Promise<LocksReport | Error> {
   if (statusAddress === '')
     return new CommandError('STRATAKV_NO_LOCKS_REPORT', 'it has no status port (server.status-addr)')
+
   try {
     const { status, text } = await sendHttpRequest({
       method: 'GET',

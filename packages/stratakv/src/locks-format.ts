@@ -37,8 +37,10 @@ export function formatLocks(stores: readonly StoreLocks[], unixMs: number): stri
       )
     }
   }
+
   if (rows.length === 0) lines.push('No locks and no lock waits.')
   else lines.push(...formatTable(['KEY', 'LOCKED BY', 'WAITING'], rows), ...truncationNotes)
+
   for (const { time, chain } of deadlocks.sort((left, right) => (left.time < right.time ? -1 : 1))) {
     lines.push('', `deadlock at ${time}`)
     for (const { start_ts, waits_for_ts, key } of chain) {

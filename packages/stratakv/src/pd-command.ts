@@ -100,6 +100,7 @@ function runPd(flags: PdFlags, command: Command): Promise<void> {
     if (Object.keys(parts).length > 0)
       throw pluginError(flags.plugin!.join(', '), 'a standalone PD takes schedulers and modules, but no parts')
     checkMetricsAddrFlag(flags)
+
     let checkUrls = (_: Config) => {}
     const { config, unknownKeys } = nodeConfig({
       modules: composition.modules,
@@ -116,10 +117,12 @@ function runPd(flags: PdFlags, command: Command): Promise<void> {
     checkUrls(config)
     checkDataDirFlag(flags, config['storage.engine'])
     if (flags.configCheck) return printConfigCheck(unknownKeys)
+
     const logger = openLog(config)
     warnAboutUnknownKeys(unknownKeys, logger)
     const stopSignal = waitForStopSignal()
     const signal = startupSignal(stopSignal)
+
     const directory = config['storage.engine'] === 'memory' ? undefined : `${config['storage.data-dir']}/pd`
     const options = { ...composition, directory, config, logger, signal, processMetrics: true }
     await using pd = await PlacementDriverNode.open(options)
@@ -128,6 +131,7 @@ function runPd(flags: PdFlags, command: Command): Promise<void> {
     } catch (error) {
       if (!isStopRequested(signal)) throw error
     }
+
     const failure = pd.failed.then((error) => {
       process.exitCode = 1
       return error.message

@@ -42,10 +42,12 @@ function showStatus(flags: StatusFlags): Promise<void> {
       })
       return flags.json ? `${JSON.stringify(status)}\n` : formatStatus(status)
     }
+
     if (!flags.watch) {
       process.stdout.write(await render())
       return
     }
+
     const prefix = process.stdout.isTTY && !flags.json ? clearScreen : ''
     for (;;) {
       // Keep watching after an error: PD may be changing its leader.

@@ -10,6 +10,7 @@ export async function preparePlaygroundAccess(directory: string) {
   if (!existsSync(file('ca.pem'))) await createCa(flags)
   if (!existsSync(file('node.pem'))) await issue('node', { ...flags, host: '127.0.0.1,localhost' })
   for (const name of ['admin', 'app']) if (!existsSync(file(`${name}.pem`))) await issue(name, flags)
+
   const node = { caPath: file('ca.pem'), certPath: file('node.pem'), keyPath: file('node.key') }
   const flagsOf = (name: string) =>
     `--ca-path ${node.caPath} --cert-path ${file(`${name}.pem`)} --key-path ${file(`${name}.key`)}`

@@ -119,6 +119,7 @@ async function runIn(
     const message = `${directory} holds a cluster: pass the --stores or --processes with which it was created`
     throw new CommandError('STRATAKV_FLAG_CONFLICT', message)
   }
+
   const storageConfig = flags.memory ? { 'storage.engine': 'memory' } : { 'storage.data-dir': directory }
   const access = flags.accessControl ? await preparePlaygroundAccess(join(directory, 'tls')) : undefined
   const tidb =
@@ -133,6 +134,7 @@ async function runIn(
             statusPort: portOf(flags.basePort, storeCount, 2) ?? 10080,
           },
         )
+
   const checkedConfig = nodeConfig({
     modules: standardModules(),
     defaults: {
@@ -148,10 +150,12 @@ async function runIn(
   if (flags.tidb !== undefined && config['security.cert-path'] !== '')
     throw new CommandError('STRATAKV_FLAG_CONFLICT', '--tidb does not support TLS: start tidb-server yourself')
   tidb?.checkStoreVersion(config['server.advertise-version'])
+
   if (!isCluster) {
     const composition = { parts: {}, schedulers: [], modules: withStrictMode(standardModules(), flags.strict) }
     return runNode({ checkedConfig, composition, dataLocation, faults, tidb, onServe: access?.setUp })
   }
+
   const dataDir = config['storage.data-dir']
   const stores = Array.from({ length: storeCount }, (_, index) => ({
     ...storeAddresses(flags.basePort, index),

@@ -144,6 +144,7 @@ export class PlaygroundTidb {
     const { program, directory, sqlPort, statusPort } = this.#options
     await mkdir(directory, { recursive: true, mode: 0o700 })
     await writeFile(join(directory, 'tidb.toml'), configText)
+
     const flags = {
       config: 'tidb.toml',
       store: 'tikv',
@@ -155,6 +156,7 @@ export class PlaygroundTidb {
       status: statusPort,
     }
     const args = Object.entries(flags).map(([name, value]) => `-${name}=${value}`)
+
     const log = await open(join(directory, logName), 'w')
     try {
       // In its own process group, TiDB does not get the terminal's Ctrl-C, so this process decides when it stops.

@@ -69,6 +69,7 @@ function runRestore(directories: string[], flags: RestoreFlags): Promise<void> {
       if (json && dryRun) process.stdout.write(formatJson(plan))
       return confirmPlan(flags, describePlan(plan), json ? process.stderr : process.stdout)
     }
+
     const summary = await restoreCluster(cluster, directories, {
       ...toKeySelection(flags),
       identities: await readIdentityFiles(flags.identity),
@@ -84,6 +85,7 @@ function runRestore(directories: string[], flags: RestoreFlags): Promise<void> {
       onProgress: createProgressPrinter(),
     })
     if (summary === undefined) return
+
     process.stdout.write(formatBackupSummary('restored', directories.at(-1)!, summary, json))
     if (!json) process.stdout.write(`${describeWrites(summary).join('\n')}\n`)
     if (!json && Object.keys(summary.grants).length > 0)

@@ -75,6 +75,7 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
   const { tidb } = options
   const stopReason = waitForStopSignal({ onHangUp: tidb !== undefined })
   const progress = new ProgressLine(process.stderr, systemClock())
+
   // PD needs its own profiler only if the stores run in child processes. An in-process store already profiles this
   // whole process, including PD.
   const modules = withStrictMode(standardModules(), options.isStrict).filter(
@@ -85,6 +86,7 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
   const directory = config['storage.engine'] === 'memory' ? undefined : options.pdDirectory
   await using pd = await PlacementDriverNode.open({ directory, config: pdConfig, logger, modules })
   const { address: pdAddress } = await pd.serve()
+
   const runningStores: RunningStore[] = []
   let isStopRequested = false
   void stopReason.then(() => {
@@ -107,6 +109,7 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
       )
     }
     await waitForReplication(pd, options.stores.length, progress, () => isStopRequested)
+
     const bannerInfo = {
       pdAddress,
       dashboard: pd.module<Dashboard>('dashboard').url!,
@@ -117,6 +120,7 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
       const howToConnect = tidb?.banner ?? (await options.onServe?.(pdAddress))
       printBanner(formatBanner(pd, { ...bannerInfo, howToConnect }, runningStores), logger)
     }
+
     logger.info(`${await Promise.race([stopReason, ...(tidb ? [tidb.failure()] : [])])}: shutting down`)
   } finally {
     progress.end()

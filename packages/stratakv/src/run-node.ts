@@ -63,6 +63,7 @@ export async function runNode({
   warnAboutUnknownKeys(unknownKeys, logger)
   const stopReason = waitForStopSignal({ onHangUp: tidb !== undefined })
   const signal = startupSignal(stopReason)
+
   const open = (values: Config) =>
     StorageNode.open({
       ...composition,
@@ -75,6 +76,7 @@ export async function runNode({
       defaultApiVersion: 1,
       ...(configFile === undefined ? {} : { configFile }),
     })
+
   let node: StorageNode
   try {
     node = await open(config)
@@ -89,8 +91,10 @@ export async function runNode({
     logger.info(`${await stopReason}: startup aborted`)
     return
   }
+
   limitHeapGrowth(embeddedClock(), memoryBudgets(node.config).limitBytes)
   collectWhileBusy(embeddedClock())
+
   let reason: string
   try {
     // Starting the profiler pauses the process, and for longer under load. Its module logs a failure.
@@ -99,6 +103,7 @@ export async function runNode({
         .module<Profiler>('profiler')
         .get()
         .catch(() => {})
+
     const endpoints = await node.serve()
     const storeReady: StoreReady = {
       storeId: node.store.storeId,
@@ -119,6 +124,7 @@ export async function runNode({
         ),
         logger,
       )
+
     const ended = Promise.race([stopReason, ...(tidb ? [tidb.failure()] : [])])
     for (;;) {
       const outcome = await Promise.race([ended, node.failed])
@@ -137,6 +143,7 @@ export async function runNode({
     await node.close()
     throw error
   }
+
   logger.info(`${reason}: shutting down`)
   await tidb?.stop()
   await node.close()

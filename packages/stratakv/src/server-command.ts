@@ -122,6 +122,7 @@ export function serverCommand(): Command {
       '\nExamples:\n  stratakv server                      a node that keeps its data in ./stratakv-data\n  stratakv server --memory             a node for tests\n  stratakv server --stores auto        a node that uses every core\n  stratakv server --addr 0.0.0.0:20160 --advertise-addr db1:20160 --pd-addr 0.0.0.0:2379 --advertise-pd-addr db1:2379\n  stratakv server --data-dir two --addr 127.0.0.1:20161 --status-addr 127.0.0.1:20181 --pd-endpoints 127.0.0.1:2379\n',
     )
     .action(runServer)
+
   // The other spellings that tikv-server accepts.
   addFlagAliases(command, {
     pd: 'pd-endpoints',
@@ -149,6 +150,7 @@ function runServer(flags: ServerFlags): Promise<void> {
       'pd.endpoints': flags.configCheck && flags.pdEndpoints === '' ? undefined : flags.pdEndpoints?.split(','),
       'embedded-pd.join': flags.join?.split(','),
     }
+
     const plugins = await loadPlugins(flags.plugin)
     const composition = { ...plugins, modules: withStrictMode(plugins.modules, flags.strict) }
     const checkedConfig = nodeConfig({
@@ -156,6 +158,7 @@ function runServer(flags: ServerFlags): Promise<void> {
       file: flags.config,
       flags: { ...Object.fromEntries(flagValues), ...engine, ...lists },
     })
+
     // Online configuration changes are written back to the configuration file, which is impossible if it was read from
     // standard input.
     const configFile = flags.config === '-' ? flags.onlineConfig : flags.config
@@ -163,6 +166,7 @@ function runServer(flags: ServerFlags): Promise<void> {
     checkDataDirFlag(flags, config['storage.engine'])
     if (flags.configCheck && config['storage.engine'] === 'sqlite') await selectEngine(config, undefined)
     if (flags.configCheck) return printConfigCheck(checkedConfig.unknownKeys)
+
     const isMemory = config['storage.engine'] === 'memory'
     const [dataLocation, faults] = [isMemory ? 'in memory' : config['storage.data-dir'], parseFaultFlags(flags)]
     if (flags.supervised) {
@@ -177,10 +181,12 @@ function runServer(flags: ServerFlags): Promise<void> {
         isSupervised: true,
       })
     }
+
     const lastCount =
       flags.stores !== undefined || isMemory ? undefined : await lastStoreCount(config['storage.data-dir'])
     const storeCount = flags.stores === undefined ? lastCount : parseStoreCount(flags.stores, config)
     if (storeCount === undefined) return runNode({ checkedConfig, composition, configFile, dataLocation, faults })
+
     if (config['pd.endpoints'].length > 0 && composition.schedulers.length > 0)
       throw pluginError(flags.plugin!.join(', '), 'schedulers run inside PD: pass them to the PD nodes instead')
     const storeFlags = [

@@ -25,6 +25,7 @@ export function formatStatus(status: ClusterStatus): string {
   if (problems.some(({ type }) => type === 'quorum-lost')) unhealthyCounts.unshift('some without a quorum')
   else if (unhealthyCounts.length === 0 && problems.some(({ type }) => type === 'under-replicated'))
     unhealthyCounts.push('some with too few healthy replicas')
+
   // An operator's `reason` is PD's `desc`. `>` right-aligns a column.
   const lines = [
     ...problems.flatMap(({ severity, message, advice, runbook }) => [

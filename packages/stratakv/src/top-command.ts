@@ -45,6 +45,7 @@ function runTop(flags: TopFlags): Promise<void> {
     const intervalMs = parseSecondsFlag('--interval', flags.interval) * 1000
     const { stdin, stdout } = process
     if (!flags.once && !flags.json && stdin.isTTY && stdout.isTTY) return runInteractive(deps, flags.table, intervalMs)
+
     exitOnBrokenPipe(stdout)
     const size = { width: stdout.columns ?? Number.POSITIVE_INFINITY, height: Number.POSITIVE_INFINITY }
     let before = await sampleCluster(deps)
@@ -80,6 +81,7 @@ async function runInteractive(deps: SampleDeps, table: TopTable, intervalMs: num
     )
     stdout.write(`\u001b[H${screenLines.join('\r\n')}${clearToEndOfScreen}`)
   }
+
   const quitRequested = new Promise<void>((resolve) => {
     stdin.on('data', (input) => {
       for (const key of parseKeys(String(input))) {
@@ -90,15 +92,18 @@ async function runInteractive(deps: SampleDeps, table: TopTable, intervalMs: num
       draw()
     })
   })
+
   stdin.setRawMode(true)
   stdout.write(enterAltScreen)
   stdout.on('resize', draw)
+
   const abortController = new AbortController()
   let cancelSleep = () => {}
   void quitRequested.then(() => {
     abortController.abort()
     cancelSleep()
   })
+
   try {
     let before: ClusterSample | undefined
     while (!abortController.signal.aborted) {
@@ -112,6 +117,7 @@ async function runInteractive(deps: SampleDeps, table: TopTable, intervalMs: num
         errorText = error instanceof Error ? error.message : String(error)
       }
       if (abortController.signal.aborted) break
+
       draw()
       await new Promise<void>((resolve) => {
         const timer = deps.clock.after(view === undefined ? firstIntervalMs : intervalMs, resolve)

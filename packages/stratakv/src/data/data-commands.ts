@@ -67,6 +67,7 @@ export function dataCommands(deps: DataDeps): Command[] {
       .argument('[prefix]', prefixHelp)
       .option('--start <key>', 'start key, inclusive')
       .option('--end <key>', 'end key, exclusive')
+
   return [
     createCommand('get', 'Print the value of a key.', get)
       .argument('<key>', keyHelp)

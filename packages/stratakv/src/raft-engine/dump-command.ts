@@ -33,6 +33,7 @@ export function dumpCommand(): Command {
           payloads: flags.payloads ?? false,
           ...(regions === undefined ? {} : { regions }),
         })
+
         for await (const record of dump) {
           if (record.type === 'corruption') exitCode = logExitCodes.findings
           await output.write(`${flags.json ? JSON.stringify(record, bytesToHexReplacer) : formatDumpRecord(record)}\n`)

@@ -34,6 +34,7 @@ export async function runOnLog(
   const interrupt = () => abortController.abort()
   const signals = ['SIGINT', 'SIGTERM'] as const
   for (const name of signals) process.once(name, interrupt)
+
   try {
     process.exitCode = await work(
       { fileSystem: createNodeFileSystem() },

@@ -21,6 +21,7 @@ export function failedStoresCommand(): Command {
     .option('--ca-path <file>', 'CA certificate file for TLS')
     .option('--cert-path <file>', 'client certificate file for mutual TLS')
     .option('--key-path <file>', 'private key file of the client certificate')
+
   return withConfirmationFlags(command).action((ids: string[], flags: FailedStoresFlags) =>
     withErrorReporting(async () => {
       const storeIds = ids

@@ -88,6 +88,7 @@ function describePlan(plan: PdRebuildPlan): RecoveryPlan {
     ...(plan.backupSuffix ? [`The files that it replaces are kept with the suffix ${plan.backupSuffix}.`] : []),
     'The data of the stores does not change.',
   ]
+
   const losses = metadataOrigin
     ? ["The last changes to PD's settings, safe points, keyspaces and etcd keys, if this member had not received them."]
     : [
@@ -97,6 +98,7 @@ function describePlan(plan: PdRebuildPlan): RecoveryPlan {
         'Keyspace names, states and settings. Name keyspaces with --keyspace.',
         'etcd keys and leases, and the dashboard token.',
       ]
+
   const warnings = [...plan.warnings]
   if (missingStores.length > 0)
     warnings.push(`Stores ${missingStores.join(', ')} have replicas but were not read. Add survivors with --from.`)

@@ -64,6 +64,7 @@ export class Shell {
         : {}),
     })
     if (isInteractive) readline.on('history', (newestFirst: string[]) => saveHistory(historyFile, newestFirst))
+
     let isClosed = false
     readline.on('close', () => {
       isClosed = true
@@ -74,6 +75,7 @@ export class Shell {
       output.write('\n')
       readline.close()
     })
+
     const prompt = () => {
       readline.setPrompt(`${this.#dataClient.mode}${this.#transaction === undefined ? '' : '*'}> `)
       if (isInteractive && !isClosed) readline.prompt()
@@ -87,6 +89,7 @@ export class Shell {
       prompt()
     }
     readline.close()
+
     if (this.#transaction !== undefined) {
       await this.#endTransaction().rollback()
       this.#failureCount++
@@ -97,6 +100,7 @@ export class Shell {
 
   async #execute(words: readonly string[]): Promise<void> {
     if (words.length === 0 || words[0]!.startsWith('#')) return
+
     const isTransactional = this.#transaction !== undefined || words[0] === 'begin'
     if (words[0] === 'watch') this.#watch = new AbortController()
     try {
@@ -180,6 +184,7 @@ export class Shell {
         this.#isExiting = true
       }),
     ]
+
     const shell = new Command().helpOption(false)
     for (const command of [shell, ...commands]) {
       command

@@ -228,6 +228,7 @@ export class MachineDirectory {
       for (const name of names) await renameWithRetry(`${from}/${name}`, `${to}/${name}`)
       for (const path of [to, from]) await syncDirectory(path)
     }
+
     const target = `${this.path}/${newFirstStore}`
     const names = (await list(this.path)).filter((name) => !machineEntry.test(name) && !isNamed(`${this.path}/${name}`))
     // The marker goes first, so that no single node can open the rest.
@@ -241,11 +242,13 @@ export class MachineDirectory {
       names.filter((name) => name !== markerFileName),
       target,
     )
+
     // Without a marker, this is a new machine, and the files in raft-engine.dir are not its own.
     if (this.#logPath !== '' && (await list(target)).includes(markerFileName)) {
       const logFiles = (await list(this.#logPath)).filter((name) => /\.(raftlog|rewrite|torn)|^BOUNDS/.test(name))
       await move(this.#logPath, logFiles, storeDirectory(this.#logPath, 1))
     }
+
     await renameWithRetry(target, storeDirectory(this.path, 1))
     await syncDirectory(this.path)
   }

@@ -87,21 +87,25 @@ class Supervisor {
     const wanted = Array.from({ length: storeCount }, (_, index) => index + 1)
     // Report a wrong configuration before anything is written.
     await this.#checkEngines(storeConfigs(this.#config, { host: 'host', storeNumbers: wanted }))
+
     if (this.#config['storage.engine'] !== 'memory')
       this.#directory = await MachineDirectory.open(this.#config, this.#options.configFile, this.#deps.logger)
     await this.#directory?.checkSurplusExists(storeCount)
     const last = this.#directory?.state ?? { host: newHostLabel(), storeCount: 0 }
     checkPortChange(this.#config, Math.max(storeCount, last.storeCount), last)
+
     const endpoints = await this.#openPd()
     const http = new PdHttpClient({ endpoints, ...clientTlsOptions(this.#config) })
     const pd = new MachinePd({ ...this.#deps, http })
     await this.#cancelRemovals(pd)
+
     const existing = this.#directory === undefined ? [] : await listStores(this.#directory.path)
     const kept = wanted.filter((number) => number > last.storeCount || this.#checkExists(number, existing))
     const surplus = existing.filter((number) => number > storeCount).reverse()
     const storeNumbers = [...kept, ...surplus]
     const configs = storeConfigs(this.#config, { host: last.host, storeNumbers })
     const configOf = (number: number) => ({ ...configs[storeNumbers.indexOf(number)]!, 'pd.endpoints': endpoints })
+
     const ready = new Map<number, StoreReady>()
     const start = async (number: number) => {
       const store = await this.#startOrDiscard(number, configOf(number))
@@ -111,8 +115,10 @@ class Supervisor {
     for (const number of storeNumbers.slice(0, 1)) await start(number)
     await pd.isolateHosts()
     await Promise.all(storeNumbers.slice(1).map(start))
+
     await this.#directory?.save({ storeCount, port: advertisedPort(this.#config), hasPd: this.#pd !== undefined })
     printBanner(this.#formatBanner(endpoints, kept, ready), this.#deps.logger)
+
     const failed = [...this.#stores.values()].map(({ lost }) => lost).concat(this.#pd ? this.#pdFailure(this.#pd) : [])
     const removeSurplus = async () => {
       for (const number of surplus) await this.#remove(pd, number, configOf(number), ready.get(number))

@@ -55,6 +55,7 @@ export function storeConfigs(config: Config, { host, storeNumbers }: Machine): C
     ),
     'server.snap-max-write-bytes-per-sec': share(config['server.snap-max-write-bytes-per-sec']),
   }
+
   try {
     memoryBudgets(shared)
   } catch (cause) {
@@ -62,6 +63,7 @@ export function storeConfigs(config: Config, { host, storeNumbers }: Machine): C
     const expected = `enough for ${count} stores: ${formatSize(supervisorBytes)} for PD, plus ${count} times the minimum of one store (${cause.message})`
     throw new ConfigValueError('memory-usage-limit', formatSize(limitBytes), expected)
   }
+
   const configs = storeNumbers.map((number): Config => {
     const [logDirectory, logFile] = [config['raft-engine.dir'], config['log.file.filename']]
     const ownFile = (path: string) => {
@@ -79,6 +81,7 @@ export function storeConfigs(config: Config, { host, storeNumbers }: Machine): C
       ...(isAbsolute(auditFile) && { [auditFileKey]: ownFile(auditFile) }),
     }
   })
+
   checkPorts(config, configs)
   return configs
 }

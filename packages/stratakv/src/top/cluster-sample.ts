@@ -63,6 +63,7 @@ export async function sampleCluster({ clock, pd, security }: SampleDeps, signal?
     pd.get<PdFlowRegions>(`/regions/writeflow?limit=${maxHotRegionCount}`, signal),
     pd.get<PdFlowRegions>(`/regions/readflow?limit=${maxHotRegionCount}`, signal),
   ])
+
   const storeSamples = await Promise.all(
     (stores.stores ?? []).map(async ({ store, status }): Promise<StoreSample> => {
       // A lost quorum also names the stores that have survived.
@@ -80,6 +81,7 @@ export async function sampleCluster({ clock, pd, security }: SampleDeps, signal?
       }
     }),
   )
+
   const byId = new Map([...(writeFlow.regions ?? []), ...(readFlow.regions ?? [])].map((region) => [region.id, region]))
   const regions = [...byId.values()].map((region) => ({
     id: region.id,

@@ -29,6 +29,7 @@ export function handleKey(selection: TopSelection, key: string): TopSelection | 
     const columnCount = columnCountOf(table)
     return { table, column: (column + delta + columnCount) % columnCount }
   }
+
   switch (key) {
     case 'q':
     case '\u0003':

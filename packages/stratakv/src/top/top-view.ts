@@ -65,6 +65,7 @@ export function computeTopView(before: ClusterSample, after: ClusterSample): Top
   const previousStores = new Map(before.stores.map((store) => [store.id, store]))
   const deltasByStore = after.stores.map((store) => computeDeltas(previousStores.get(store.id), store))
   const allDeltas = deltasByStore.flatMap((deltas) => deltas ?? [])
+
   const types = new Set(
     allDeltas.filter(({ name }) => name === `${durationMetric}_count`).map(({ labels }) => labels.type ?? ''),
   )
@@ -78,6 +79,7 @@ export function computeTopView(before: ClusterSample, after: ClusterSample): Top
     }))
     .map(({ commandsPerSecond: perSecond, ...rest }) => ({ perSecond, ...rest }))
     .filter(({ perSecond }) => perSecond > 0)
+
   const stores = after.stores.map((store, index) => storeRow(store, deltasByStore[index], seconds))
   const samples = after.stores.flatMap(({ metrics }) => (typeof metrics === 'string' ? [] : metrics))
   return {
