@@ -37,6 +37,7 @@ export function explain(
   const rule = findRule(operation)
   if (rule === undefined) return undefined
   if (rule.roles === 'anyone') return { isAllowed: true, reasons: [`${operation} needs no role.`] }
+
   const { grants } = new Caller(parseGrants(policy.grants.get(identity) ?? '') ?? [], policy.hasKeyspaces)
   const appliesTo = (caller: Caller) =>
     keyspace === undefined ||
@@ -52,6 +53,7 @@ export function explain(
     const limits = rule.limit === undefined || grant.caller.isTrusted ? [] : [`Limit: ${rule.limit}.`]
     return { isAllowed: true, reasons: [`${identity} has the role ${formatGrant(grant.each)}.`, ...limits] }
   }
+
   const usable = rule.roles.filter((role) => keyspace === undefined || !policy.hasKeyspaces || role !== 'tidb')
   const isOnKeyspace = keyspace !== undefined && usable.some(isKeyspaceRole)
   return {

@@ -98,11 +98,13 @@ export class Gate {
           addedRules.get(`${route.method} ${route.path}`) ??
           findRouteRule(method, route.path === '/pd/*' ? path : route.path)
         if (rule?.roles === 'anyone' || sender === undefined) return route.handle(request)
+
         const caller = policy.caller(sender.identity)
         let denial = caller === undefined ? notReady : roleDenial(rule, caller)
         const hasToken = denial !== undefined && (await sender.hasToken().catch(unlessUnexpected))
         if (hasToken) denial = roleDenial(rule, tokenHolder)
         if (denial === notReady) return textResponse(503, `${notReady}\n`)
+
         // A path can contain a key.
         const operation = `${method} ${path.replace(/(\/key)\/.*/, '$1')}`
         if (denial !== undefined && this.#deny(sender, operation, denial))

@@ -22,12 +22,14 @@ export function guardStream(stream: RpcStream<unknown, unknown>, guard: StreamGu
     isBlocked = true
     stream.pause()
   }
+
   stream.onDrain(() => {
     const wasBlocked = isBlocked
     isBlocked = false
     notifyHandler()
     if (wasBlocked && !isBlocked && !isPausedByHandler) stream.resume()
   })
+
   return {
     peer: stream.peer,
     identity: stream.identity,

@@ -77,6 +77,7 @@ function command<Req extends Request, Res extends Response>(
 ): MethodRule {
   const needed = level[access]
   const allow = (request: Req, granted: Level) => (granted === level.write ? undefined : forReader?.(request))
+
   return rule(method, {
     roles: access === 'read' ? everyRole : ['admin', 'tidb', 'write'],
     limit: `its keys must all be in one keyspace that the identity may ${access}`,
@@ -86,10 +87,12 @@ function command<Req extends Request, Res extends Response>(
       if (granted === level.write) return undefined
       if (caller.isConfined && operatorSources.includes(request.context?.requestSource ?? ''))
         return { denial: 'its request source is reserved' }
+
       const region = regions.get(request.context?.regionId ?? 0)
       const owner = keyOwner === noKeys ? (region?.owner ?? noOwner) : keyOwner
       const own = caller.hasKeyspaces ? caller.levelOf(owner) : level.none
       if (granted >= needed && granted >= own) return allow(request, granted)
+
       const error = own >= needed || keyOwner === noKeys ? regionError(region, request.context, caller) : undefined
       if (error !== undefined)
         return { response: { ...method.response.decode(emptyBytes), regionError: errorpb.Error.create(error) } }
