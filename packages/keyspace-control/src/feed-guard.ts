@@ -37,6 +37,7 @@ function guardFeed({ clock, tenants }: FeedGuardDeps, feed: Feed): Feed {
   let timer: Timer | undefined
   /** Requests wait here, in order, while the state of a keyspace is being read. */
   let pending: Promise<void> | undefined
+
   const end = () => {
     timer?.cancel()
     ended.abort()
@@ -46,6 +47,7 @@ function guardFeed({ clock, tenants }: FeedGuardDeps, feed: Feed): Feed {
     end()
     feed.fail(error)
   }
+
   const check = ({ disabledReason }: Tenant) => {
     if (disabledReason === undefined || ended.signal.aborted) return
     fail(new RpcStatusError(rpcStatus.failedPrecondition, disabledReason))
@@ -57,6 +59,7 @@ function guardFeed({ clock, tenants }: FeedGuardDeps, feed: Feed): Feed {
       check(tenant)
     }
   }
+
   const admit = (request: ChangeDataRequest, receive: (request: ChangeDataRequest) => void) => {
     const now = clock.now()
     // The encoding of a key leaves its first eight bytes, and thus its keyspace, unchanged.
@@ -68,8 +71,10 @@ function guardFeed({ clock, tenants }: FeedGuardDeps, feed: Feed): Feed {
       timer ??= clock.after(checkIntervalMs, checkAll)
       receive(admitted)
     }
+
     const refreshed = tenant?.refresh(now)
     if (refreshed === undefined && pending === undefined) return deliver(request)
+
     // The keys point into the transport's buffer.
     const owned = { ...request, startKey: Uint8Array.from(request.startKey), endKey: Uint8Array.from(request.endKey) }
     const delivered: Promise<void> = Promise.all([pending, refreshed])
@@ -80,6 +85,7 @@ function guardFeed({ clock, tenants }: FeedGuardDeps, feed: Feed): Feed {
       .catch((cause) => fail(new RpcStatusError(rpcStatus.internal, String(cause), { cause })))
     pending = delivered
   }
+
   return {
     peer: feed.peer,
     identity: feed.identity,

@@ -39,11 +39,13 @@ export function keyspaceControl(): Module<KeyspaceControl | undefined> {
     name: 'keyspace-control',
     setup(node): KeyspaceControl | undefined {
       if (node.isEmbedded || !node.hasStore) return undefined
+
       const { clock } = node
       let store: Store | undefined
       const tenants = new Tenants(node)
       const isThrottled = () => Number.isFinite(store?.flowController?.limits.bytesPerSecond)
       const scheduler = new FairScheduler({ clock, isThrottled })
+
       // The node waits for the commands in flight before it runs deferred functions.
       const close = () => {
         scheduler.close()
@@ -51,6 +53,7 @@ export function keyspaceControl(): Module<KeyspaceControl | undefined> {
       }
       node.closing.addEventListener('abort', close)
       node.defer(close)
+
       node.beforeStart((opened) => {
         store = opened
       })
@@ -59,6 +62,7 @@ export function keyspaceControl(): Module<KeyspaceControl | undefined> {
         path: '/keyspaces',
         handle: () => jsonResponse(200, { keyspaces: tenants.report() }),
       })
+
       const reads: PointReads = {}
       node.intercept({
         storeMethod: (next) => guardFeeds({ clock, tenants }, next),
@@ -70,6 +74,7 @@ export function keyspaceControl(): Module<KeyspaceControl | undefined> {
           return control({ clock, tenants, scheduler, reads }, metered as MeteredCommand<CommandRequest>, next)
         },
       })
+
       return {
         keyspaceOfRegion(regionId) {
           const region = store?.regions.find(({ id }) => id === regionId)

@@ -76,6 +76,7 @@ export class Tenant {
   refresh(now: Instant): Promise<void> | undefined {
     const ageMs = now - this.#refreshedAt
     if (ageMs < refreshAfterMs || this.#isRefreshing) return this.#blocking
+
     this.#refreshedAt = now
     this.#isRefreshing = true
     const { clock, logger } = this.#deps
@@ -90,6 +91,7 @@ export class Tenant {
         logger.debug('failed to read a keyspace from PD', { keyspace: this.name, error: String(error) })
       },
     )
+
     if (ageMs < maxAgeMs || this.#hasFailed || this.#owner === 'tidb') return undefined
     this.#blocking = new Promise((resolve) => {
       const end = () => {
