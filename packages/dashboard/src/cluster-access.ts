@@ -28,6 +28,7 @@ export function createClusterAccess({ pdHttp, auth }: Pick<ModuleContext, 'pdHtt
     const { status, text } = await pdHttp.getRaw(path, signal)
     return { status, contentType: 'application/json', body: text }
   }
+
   const callStore: ClusterAccess['callStore'] = async (storeId, request) => {
     const pdResponse = await requestPlacementDriver(`/pd/api/v1/store/${storeId}`, request.signal)
     const text = bodyText(pdResponse)
@@ -42,6 +43,7 @@ export function createClusterAccess({ pdHttp, auth }: Pick<ModuleContext, 'pdHtt
         'SERVER_NO_STATUS_PORT',
         `store ${storeId} has no status port: set server.status-addr in its config`,
       )
+
     const headers = { authorization: `Bearer ${await auth.token()}` }
     const timeoutMs = request.path.startsWith('/profiles/') ? profilesTimeoutMs : requestTimeoutMs
     const response = await sendHttpRequest({
@@ -53,6 +55,7 @@ export function createClusterAccess({ pdHttp, auth }: Pick<ModuleContext, 'pdHtt
     })
     return { status: response.status, contentType: response.contentType, body: response.body }
   }
+
   return {
     requestPlacementDriver,
     requestStore: (storeId, path, signal) => callStore(storeId, { method: 'GET', path, signal }),

@@ -29,6 +29,7 @@ export function createDashboardDisabledCheck({
     }
     isDisabled ??= false
   }
+
   return async () => {
     if (clock.now() >= nextRefreshAt) {
       nextRefreshAt = clock.now() + refreshIntervalMs

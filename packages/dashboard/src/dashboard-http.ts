@@ -44,6 +44,7 @@ export function dashboardRoutes(
     sitePromise ??= site === undefined ? openSite() : Promise.resolve(site)
     return (await sitePromise).respond(name, request)
   }
+
   const pages = { method: 'GET', access: 'anyone' } as const
   return {
     index: async (request) =>
@@ -92,6 +93,7 @@ async function handleApi(
   const [section, ...rest] = name.split('/')
   const pathWithQuery = (parts: readonly string[]) =>
     search === '' ? parts.join('/') : `${parts.join('/')}?${search.replace(/^\?/, '')}`
+
   try {
     if (section === 'pd' && rest.length > 0) {
       return await cluster.requestPlacementDriver(`/pd/api/v1/${pathWithQuery(rest)}`, signal)
@@ -100,6 +102,7 @@ async function handleApi(
       const response = await cluster.requestPlacementDriver(`/pd/api/v1/${pathWithQuery([section!, ...rest])}`, signal)
       return response.status === 404 ? textResponse(404, "Key Visualizer requires StrataKV's PD\n") : response
     }
+
     if (section === 'data' && dataPaths.has(rest.join('/')))
       return await cluster.requestStore(
         await pickLiveStore(cluster, signal),

@@ -66,6 +66,7 @@ export function dashboard(): Module<Dashboard> {
             ? textResponse(404, 'the dashboard is disabled: pd-server.dashboard-address is "none"\n')
             : route.handle(request),
       })
+
       const pages = dashboardRoutes(cluster)
       const profiles = clusterProfilesRoutes(cluster, clock)
       const uiRoutes = [...pages.routes, ...signInRoutes(auth, pages.index), clusterStatusRoute(clock, node.pdHttp)]
@@ -77,10 +78,12 @@ export function dashboard(): Module<Dashboard> {
           .filter(({ path }) => path === '/continuous_profiling/config')
           .map((route): ModuleRoute => ({ ...route, path: '/config', port: 'pd' })),
       )
+
       node.onStart((store) => {
         const canChange = () => node.config.current['dashboard.data-changes']
         node.route(...dataRoutes({ clock, store, canChange }).map(unlessDisabled))
       })
+
       const api: { url: string | undefined } = { url: undefined }
       node.onServe(async (urls) => {
         const port = node.hasStore ? 'status' : 'pd'

@@ -23,6 +23,7 @@ export function signInRoutes(auth: ClusterAuth, index: HttpRoute['handle']): Htt
       return signInPage('unknown')
     }
     if (cookie === undefined) return signInPage('wrong')
+
     const remainingQuery = new URLSearchParams(query)
     remainingQuery.delete('token')
     const headers = {
@@ -33,6 +34,7 @@ export function signInRoutes(auth: ClusterAuth, index: HttpRoute['handle']): Htt
     }
     return { ...textResponse(303, ''), headers }
   }
+
   const common = { path: '/dashboard/sign-in', access: 'anyone' } as const
   return [
     { ...common, method: 'GET', handle: () => signInPage() },

@@ -41,6 +41,7 @@ export function signInPage(failure?: SignInFailure): HttpResponse {
   </body>
 </html>
 `
+
   return {
     status: failure === undefined ? 200 : failure === 'wrong' ? 401 : 503,
     contentType: 'text/html; charset=utf-8',

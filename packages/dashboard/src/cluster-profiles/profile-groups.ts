@@ -52,6 +52,7 @@ export function listTargetProfiles(stores: readonly StoreProfileList[]): TargetP
       )
     }),
   )
+
   const intervalStarts = new Set(collected.map(({ ts }) => ts))
   const kinds = Object.keys(profileKindByType) as NgProfileType[]
   const failed = stores.flatMap((store) => {
@@ -61,6 +62,7 @@ export function listTargetProfiles(stores: readonly StoreProfileList[]): TargetP
       kinds.map((kind) => ({ ts, durationSeconds: 0, kind, store, error: failure })),
     )
   })
+
   const byTimeAndAddress = (left: TargetProfile, right: TargetProfile) =>
     right.ts - left.ts || (left.store.address < right.store.address ? -1 : 1)
   return [...collected, ...failed].sort(byTimeAndAddress)

@@ -33,6 +33,7 @@ export async function getProfilingSettings(cluster: ClusterAccess, signal?: Abor
       const response = await cluster.requestStore(id, '/config', signal)
       const settings = (JSON.parse(bodyText(response)) as StoreConfig)['continuous-profiling']
       if (settings === undefined) throw new Error(`store ${id} has no profiler module`)
+
       const { enable, interval, retention } = settings
       const secondsOf = (text: string) => (parseDuration(text) ?? 0) / 1000
       return {

@@ -57,6 +57,7 @@ export function dataRoutes(deps: DataDeps): HttpRoute[] {
     path: `/dashboard/api/data/${name}`,
     handle: (request) => handleData(deps, request, handler),
   })
+
   const withCapabilities = (result: object) => {
     const capabilities: DataCapabilities = {
       api_version: deps.store.apiVersion.name,
@@ -64,12 +65,14 @@ export function dataRoutes(deps: DataDeps): HttpRoute[] {
     }
     return jsonResponse(200, { ...capabilities, ...result })
   }
+
   const write: DataHandler = async (client, target, { method, query, body }, signal) => {
     if (!deps.canChange())
       return textResponse(403, 'the dashboard is read-only: set dashboard.data-changes = true to modify data\n')
     await writeKey(client, target, parseKey(query), method === 'DELETE' ? undefined : parseRecord(body), signal)
     return jsonResponse(200, {})
   }
+
   return [
     route('GET', 'keys', async (client, _, { query }, signal) =>
       withCapabilities(await listKeys(client, parseListRequest(query), signal)),
