@@ -47,6 +47,7 @@ export class LockCfScanner {
     const cursor = engine.iterate('lock', { lowerBound: dataMinKey, upperBound: dataMaxKey })
     let oldest: readonly ListedLock[] = []
     let foundCount = 0
+
     try {
       const first = cursor.seekToFirst()
       let isValid = isPromise(first) ? await first : first
@@ -57,6 +58,7 @@ export class LockCfScanner {
           const nextResult = cursor.next()
           isValid = isPromise(nextResult) ? await nextResult : nextResult
         }
+
         const found = this.#filterLeaderLocks(page)
         foundCount += found.length
         oldest = oldestLocks([...oldest, ...found])

@@ -18,6 +18,7 @@ export function readyRoute(
   async function findReasons(): Promise<string[]> {
     if (closing.aborted) return ['error: the node is shutting down']
     if (raftStore.failure !== undefined) return ['error: the store has stopped after a failure: see its log']
+
     const abort = new AbortController()
     const timer = clock.after(pdTimeoutMs, () => abort.abort())
     try {
@@ -33,6 +34,7 @@ export function readyRoute(
       timer.cancel()
     }
   }
+
   return {
     method: 'GET',
     path: '/ready',

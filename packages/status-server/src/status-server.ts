@@ -69,6 +69,7 @@ export function statusServer(): Module<void> {
         ...pprofRoutes(profiling),
         ...profilesRoutes(profiling.profiler),
       )
+
       node.onStart(async (started) => {
         const store = internalsOf(started)
         if (config.current['server.status-addr'] === '') return

@@ -21,6 +21,7 @@ export async function startHistory(
     const persister = await HistoryPersister.open({ fs, clock, logger }, `${dataDir}/history`, recorded)
     defer(() => persister.close())
   }
+
   const history = new NodeHistory({
     clock,
     telemetry,

@@ -33,6 +33,7 @@ export class HolderHistory {
         last_ms: unixMs,
       })
     }
+
     // The smallest of the older half is dropped: neither many small holders nor old large ones can displace the others.
     while (periods.length > maxPeriodCount) {
       const sizes = periods.slice(0, maxPeriodCount / 2).map(({ bytes }) => bytes)

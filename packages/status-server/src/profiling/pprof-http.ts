@@ -67,6 +67,7 @@ export function pprofRoutes(deps: PprofHttpDeps): ModuleRoute[] {
     { port: 'pd', prefix: '/debug/pprof', access: 'scrapers', defaultFormat: 'pprof' },
     { port: 'pd', prefix: '/pd/api/v1/debug/pprof', access: 'pd-clients', defaultFormat: 'pprof' },
   ] as const
+
   return mounts.flatMap(({ port, prefix, access, defaultFormat }): ModuleRoute[] => {
     const common = { method: 'GET', port, access } as const
     return [

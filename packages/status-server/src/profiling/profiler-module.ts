@@ -74,6 +74,7 @@ function startLazily(node: ProfilerContext): Profiler['get'] {
   let starting: Promise<AdjustableProfiler> | undefined
   /** The options as of the last config change, as JSON. */
   let appliedOptions = JSON.stringify(options())
+
   const get = async () => {
     if (closing.aborted) throw new ClosedError('profiler')
     starting ??= start(node, options(), () => store && formatActivity(store, node.memory.measure()))
@@ -83,6 +84,7 @@ function startLazily(node: ProfilerContext): Profiler['get'] {
     if (closing.aborted || !config.current['continuous-profiling.enable']) return
     get().catch((error) => logger.warn('failed to start the profiler', { error: String(error) }))
   }
+
   let timer: { cancel(): void } | undefined
   node.onServe(() => {
     timer ??= clock.after(startDelayMs, startIfEnabled)
@@ -91,6 +93,7 @@ function startLazily(node: ProfilerContext): Profiler['get'] {
     store = internalsOf(started)
     timer = clock.after(startDelayMs, startIfEnabled)
   })
+
   config.onChange(() => {
     // Skip changes of unrelated keys, because reconfiguring ends the current profile.
     if (closing.aborted || JSON.stringify(options()) === appliedOptions) return
@@ -98,6 +101,7 @@ function startLazily(node: ProfilerContext): Profiler['get'] {
     if (starting === undefined) return startIfEnabled()
     starting.then((running) => running.adjust(options())).catch(() => {})
   })
+
   node.defer(async () => {
     timer?.cancel()
     // A failed start was already logged or thrown to its caller.
@@ -117,6 +121,7 @@ async function start(
     if (reason === undefined) logger.info('resumed storing profiles')
     else logger.warn('cannot store profiles', { reason })
   }
+
   return startProfiler(
     {
       fileSystem: dataDir === undefined ? createMemoryDisk({ random }) : fileSystem,
