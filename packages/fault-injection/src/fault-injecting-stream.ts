@@ -168,6 +168,7 @@ export class FaultInjectingStream<Req, Res> implements RpcStream<Req, Res> {
       this.#receive(message)
       return
     }
+
     switch (action.fault) {
       case 'delay':
         return this.#rules!.delay(action.delayMs).then(() => this.#receive(message))

@@ -60,6 +60,7 @@ export function faultInjection(options: FaultOptions = {}): Module<Faults> {
         if (!options.exposed && config[key] !== '' && !isLoopback(config[key]))
           throw new FaultsExposedError(key, config[key])
       }
+
       const seed = options.seed ?? randomBelow(node.random, maxGeneratedSeed)
       node.logger.info('fault injection is enabled', { faultSeed: seed })
       const faults = new NodeFaults(node, { seed, methods: faultableMethods() })
@@ -75,6 +76,7 @@ export function faultInjection(options: FaultOptions = {}): Module<Faults> {
           regionById: (id) => store && internalsOf(store).raftStore.view(id)?.region,
         },
       })
+
       node.intercept({
         command: (next, method) => injector.wrapCommand(method, next),
         storeMethod: (next) => injector.wrapStoreMethod(next),
@@ -83,12 +85,14 @@ export function faultInjection(options: FaultOptions = {}): Module<Faults> {
         kv: (next, storeId) => faults.wrapKv(next, storeId),
       })
       if (!node.isEmbedded) node.route(...faultRoutes(faults))
+
       node.beforeStart((opened) => {
         store = opened
       })
       const addRules = () => faults.addAll(options.rules ?? [])
       if (node.hasStore) node.onStart(addRules)
       else addRules()
+
       // Calls that are blocked or delayed by a fault would hold up the shutdown.
       node.closing.addEventListener('abort', () => {
         faults.close()

@@ -67,6 +67,7 @@ export class RpcFaultInjector {
       const context = contextOf(request)
       const action = this.#faults.pickCallFault(path, context?.regionId)
       if (action === undefined) return run(request, call)
+
       switch (action.fault) {
         case 'delay':
           return this.delay(action.delayMs).then(() => run(request, call))
