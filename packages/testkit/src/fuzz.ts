@@ -83,11 +83,13 @@ const fuzzOptionsCheck = is.object<FuzzOptions>({
 export function fuzz<T>(target: FuzzTarget<T>, options: FuzzOptions): FuzzReport {
   checkArgument('target', target, targetCheck)
   checkArgument('options', options, fuzzOptionsCheck)
+
   const random = seededRandom(options.seed).fork(target.name)
   const corpus = [...target.seeds(random.fork('seeds'))]
   assert(corpus.length > 0, `${target.name} has no seeds`)
   const seedCount = corpus.length
   const maxBytes = target.maxInputBytes ?? defaultMaxInputBytes
+
   const outcomes = new Set<string>()
   let acceptedCount = 0
   for (let run = 0; run < options.runCount; run++) {
@@ -96,12 +98,14 @@ export function fuzz<T>(target: FuzzTarget<T>, options: FuzzOptions): FuzzReport
         ? new Uint8Array(corpus[run]!)
         : mutate(random, pick(random, corpus), pick(random, corpus), maxBytes)
     options.onInput?.(input)
+
     const { outcome, check } = decodeOnce(target, input)
     const isNew = !outcomes.has(outcome)
     if (check !== undefined) {
       acceptedCount++
       if (isNew || acceptedCount % checkInterval === 0) check()
     }
+
     if (!isNew || outcomes.size === maxOutcomeCount) continue
     outcomes.add(outcome)
     if (corpus.length < maxCorpusSize) corpus.push(new Uint8Array(input))

@@ -184,6 +184,7 @@ class InProcessTransport implements Transport {
     const interrupted = new Promise<'interrupted'>((resolve) => {
       interrupt = () => resolve('interrupted')
     })
+
     async function* chunks(): AsyncGenerator<Uint8Array> {
       const source = content.open()[Symbol.asyncIterator]()
       let isAtEnd = false
@@ -205,6 +206,7 @@ class InProcessTransport implements Transport {
         if (!isAtEnd) source.return?.().catch(() => {})
       }
     }
+
     target.#receivingCount++
     for (const transport of [this, target]) transport.#interrupts.add(interrupt)
     try {

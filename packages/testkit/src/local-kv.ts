@@ -155,6 +155,7 @@ function createRegionSnapshot(
   const isInRegion = (key: Uint8Array) => keyInRange(key, region.startKey, region.endKey)
   const minUpperBound = (left: Uint8Array, right: Uint8Array) =>
     right.length === 0 || (left.length > 0 && compareBytes(left, right) <= 0) ? left : right
+
   return {
     region,
     term,

@@ -18,6 +18,7 @@ export function plainMemoryLocks(options: PlainMemoryLocksOptions = {}): MemoryL
   let held: readonly MemoryLockEntry[] = []
   const locksExcept = (keys: readonly Uint8Array[]) =>
     held.filter((each) => !keys.some((key) => equalBytes(key, each.key)))
+
   return {
     supports: { holds: true },
     get: (key) => held.find((each) => equalBytes(each.key, key))?.lock,

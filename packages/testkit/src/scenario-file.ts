@@ -56,15 +56,18 @@ export function parseScenarioFile(text: string): ScenarioCommand[] {
       lineIndex++
       continue
     }
+
     const line = lineIndex + 1
     let commandLine = lines[lineIndex++]!.trim()
     while (commandLine.endsWith('\\') && lineIndex < lines.length)
       commandLine = `${commandLine.slice(0, -1)} ${lines[lineIndex++]!.trim()}`
+
     const input: string[] = []
     while (lineIndex < lines.length && lines[lineIndex] !== separator) input.push(lines[lineIndex++]!)
     if (lineIndex === lines.length)
       throw new ScenarioSyntaxError(line, `missing ${separator} line after ${commandLine}`)
     lineIndex++
+
     const isFenced = lines[lineIndex] === separator
     if (isFenced) lineIndex++
     const output: string[] = []
@@ -76,6 +79,7 @@ export function parseScenarioFile(text: string): ScenarioCommand[] {
     if (isFenced && lineIndex === lines.length)
       throw new ScenarioSyntaxError(line, `unterminated output: expected two ${separator} lines`)
     if (isFenced) lineIndex += 2
+
     const [name, ...rest] = tokenize(commandLine, line)
     commands.push({
       line,

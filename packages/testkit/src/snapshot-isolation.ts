@@ -86,6 +86,7 @@ function* garbageReads({ history, byId }: Analysis): Iterable<Anomaly> {
         detail: `transaction ${duplicateId} appears in the list more often than it appended to it`,
       }
     }
+
     const unknownId = list.find((id) => !byId.get(id)?.appends.has(key))
     if (unknownId !== undefined) {
       yield {
