@@ -89,6 +89,7 @@ export class BackupState implements AsyncDisposable {
       }
       return { level: 0, read, close: async () => {} }
     }
+
     let lastTs = 0n
     for (const span of this.#chain.spans) {
       for await (const changes of readChanges(this.#deps, span)) {
