@@ -11,7 +11,7 @@ import {
   silentLogger,
   type Timestamp,
 } from '@stratakv/core'
-import { errorMessage } from '@stratakv/core/internal'
+import { assert, checksInvariants, errorMessage } from '@stratakv/core/internal'
 import { getErrno, toFileError } from '@stratakv/file-io/internal'
 import { CompositionError } from '../config/composition-error.ts'
 import type { InternalStore } from '../contracts/internal-store.ts'
@@ -141,7 +141,9 @@ export class LocalNode {
   readonly #listener: DirectoryListener | undefined
   #server: ReturnType<AssembledNode['serveSockets']> | undefined
   #rpc: Rpc | undefined
+  /** The number of handles that have retained the node and not yet released it. */
   #referenceCount = 0
+  /** How many of them are readers. Invariant: `0 <= #readerCount <= #referenceCount`. */
   #readerCount = 0
 
   private constructor(
@@ -295,6 +297,11 @@ export class LocalNode {
   async release(role: OpenerRole): Promise<void> {
     this.#referenceCount--
     if (role === 'reader') this.#readerCount--
+    if (checksInvariants) {
+      assert(this.#readerCount >= 0, 'a reader must release a node only once')
+      assert(this.#readerCount <= this.#referenceCount, 'a writer or a tool must release a node only once')
+    }
+
     if (this.#referenceCount === (this.greeting.yieldsToWriters ? 0 : this.#readerCount)) await this.#stepDown()
   }
 

@@ -16,6 +16,16 @@ export interface CountedDirectory {
 const shutdownTimeoutMs = 1000
 
 /**
+ * The states follow each other in this order, and `closed` can follow any of them.
+ *
+ * - `idle`: it has not started, or has no directories. Closing increments nothing.
+ * - `joining`: it polls until every directory has heard from its leaders.
+ * - `accepted`: Raft has accepted the directories, so only a failure can outdate them. A failed increment is retried.
+ * - `closed`: it no longer polls.
+ */
+type RunState = 'idle' | 'joining' | 'accepted' | 'closed'
+
+/**
  * Increments the start counts of a node when Raft has accepted all of its directories, and again at a clean shutdown, which
  * outdates the copies from this run. An old copy that Raft rejects must not increment one, or it would lock out the right
  * directory.
@@ -25,9 +35,9 @@ export class RunCounter {
   readonly #logger: Logger
   readonly #directories: readonly CountedDirectory[]
   #timer: Timer | undefined
+  /** The latest increment. Each waits for the previous one, and none rejects. */
   #incrementing: Promise<unknown> = Promise.resolve()
-  #isAccepted = false
-  #isClosed = false
+  #state: RunState = 'idle'
 
   constructor(
     { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
@@ -40,37 +50,40 @@ export class RunCounter {
 
   /** Call it when the leaders can reach the node. */
   start(): void {
-    if (this.#directories.length > 0) void this.#poll(false)
+    if (this.#state !== 'idle' || this.#directories.length === 0) return
+    this.#state = 'joining'
+    void this.#poll(false)
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true
-    if (this.#timer === undefined) return
-    this.#timer.cancel()
-    if (!this.#isUpToDate()) return
+    const isRunning = this.#state === 'joining' || this.#state === 'accepted'
+    const shouldIncrement = isRunning && this.#isUpToDate()
+    this.#state = 'closed'
+    this.#timer?.cancel()
+    if (!shouldIncrement) return
 
     await new Promise<unknown>((resolve) => {
       this.#timer = this.#clock.after(shutdownTimeoutMs, () => resolve(undefined))
       void this.#increment().then(resolve)
     })
-    this.#timer.cancel()
+    this.#timer?.cancel()
   }
 
   /** Waits for two polls in a row, because a leader's first message need not be the heartbeat that reveals a gap. */
   async #poll(wasUpToDate: boolean): Promise<void> {
     const isUpToDate = this.#isUpToDate()
     if (wasUpToDate && isUpToDate) {
-      this.#isAccepted = true
+      this.#state = 'accepted'
       if (await this.#increment()) return
     }
-    if (this.#isClosed) return
+    if (this.#state === 'closed') return
 
     const intervalMs = Math.max(...this.#directories.map(({ tickMs }) => tickMs))
     this.#timer = this.#clock.after(intervalMs, () => void this.#poll(isUpToDate))
   }
 
   #isUpToDate(): boolean {
-    return this.#directories.every((each) => !each.hasFailed() && (this.#isAccepted || each.hasJoined()))
+    return this.#directories.every((each) => !each.hasFailed() && (this.#state === 'accepted' || each.hasJoined()))
   }
 
   /** Resolves to false if it has failed, which only leaves old copies to Raft's own check. */
