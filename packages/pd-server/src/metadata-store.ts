@@ -54,13 +54,17 @@ export class MetadataStore implements Metadata {
   readonly path: string
   readonly #fs: FileSystem
   readonly #options: MetadataStoreOptions
+  /** The durable entries. A change appears here only after its record has been synced. */
   #state: Map<string, Uint8Array>
   #file: File
+  /** The sequence number of the last synced record. A rewrite starts the numbering again. */
   #sequence: bigint
   #snapshotBytes: number
   #sizeBytes: number
   readonly #pendingCommits: PendingCommit[] = []
+  /** The only task that writes to the file. It exists whenever there are pending commits. */
   #writeTask: Promise<void> | undefined
+  /** Set for good by the first failed write, after which the end of the file is unknown and no commit is pending. */
   #poisonError: MetadataError | undefined
   #closed = false
 

@@ -98,11 +98,14 @@ export class TsoService {
   readonly #events: Counter
   readonly #windowEndGauge: Gauge
   readonly #gapGauge: Gauge
+  /** Oldest first. Always empty after `close`. */
   readonly #waiters: Waiter[] = []
   /** The wall clock at the last allocation, to detect that it has stepped backward. */
   #lastUnixMs = 0
   #isOffsetReported = false
+  /** True while `#serveWaiters` runs, which it does whenever there are waiters. */
   #serving = false
+  /** The window write in flight. There is at most one, so windows become durable in order. */
   #saving: Promise<void> | undefined
   #closed = false
 

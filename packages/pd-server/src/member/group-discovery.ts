@@ -111,14 +111,20 @@ export interface GroupDiscoveryOptions {
   readonly timeoutMs: number
 }
 
+/**
+ * - `idle`: no attempt is in flight or scheduled. `start` leads to `polling`.
+ * - `polling`: exactly one attempt is in flight or scheduled. Leads back to `idle` once the membership is `known`.
+ * - `closed`: follows either state, and is final. The result of an attempt in flight is ignored.
+ */
+type DiscoveryState = 'idle' | 'polling' | 'closed'
+
 /** Polls the other members until this member belongs to a Raft group that has recorded its current address. */
 export class GroupDiscovery {
   readonly #deps: GroupDiscoveryDeps
   readonly #options: GroupDiscoveryOptions
   #timer: Timer | undefined
   #waitingFor: string | undefined
-  #isRunning = false
-  #isClosed = false
+  #state: DiscoveryState = 'idle'
 
   constructor(deps: GroupDiscoveryDeps, options: GroupDiscoveryOptions) {
     this.#deps = deps
@@ -132,8 +138,8 @@ export class GroupDiscovery {
 
   /** Starts discovery, or resumes it after a membership change. */
   start(): void {
-    if (this.#isRunning) return
-    this.#isRunning = true
+    if (this.#state !== 'idle') return
+    this.#state = 'polling'
     void this.#run()
   }
 
@@ -141,7 +147,7 @@ export class GroupDiscovery {
     const membership = this.#deps.membership()
     const reason = membership === 'known' ? undefined : await this.#discover(membership)
     if (this.#isClosed) return
-    this.#isRunning = membership !== 'known'
+    this.#state = membership === 'known' ? 'idle' : 'polling'
     if (reason !== this.#waitingFor) {
       this.#waitingFor = reason
       this.#deps.onChange()
@@ -150,8 +156,12 @@ export class GroupDiscovery {
   }
 
   close(): void {
-    this.#isClosed = true
+    this.#state = 'closed'
     this.#timer?.cancel()
+  }
+
+  get #isClosed(): boolean {
+    return this.#state === 'closed'
   }
 
   /** Returns what the member is still waiting for. */

@@ -1,5 +1,5 @@
 import type { Clock, LogIndex, Random, Term } from '@stratakv/core'
-import { assert, queueMicrotask } from '@stratakv/core/internal'
+import { assert, checksInvariants, queueMicrotask } from '@stratakv/core/internal'
 import {
   AsyncReadyNode,
   type ConfChangeSingle,
@@ -69,6 +69,14 @@ const maxApplyingBytes = 1024 * 1024
 /** The leader renews its lease at least this often per lease, so that a few slow responses do not interrupt it. */
 const minRenewalsPerLease = 4
 
+/**
+ * - `running`: Readies are handled. One that has a snapshot leads to `restoring`.
+ * - `restoring`: a snapshot is replacing the log and the metadata. Messages are still stepped, but no other Ready is
+ *   in flight and no compaction starts. Leads back to `running`.
+ * - `stopped`: follows either state after `stop` or a failure, and is final. There is no lease and no pending proposal.
+ */
+type MemberNodeState = 'running' | 'restoring' | 'stopped'
+
 interface PendingReady {
   readonly ready: NumberedReady
   isDurable: boolean
@@ -91,21 +99,22 @@ export class MemberNode {
   readonly #proposals = new Proposals()
   /** Readies that are not yet durable, or that wait for an earlier Ready to become durable. Oldest first. */
   readonly #unpersisted: PendingReady[] = []
-  /** Apply state as of the last durably applied entry. */
+  /** Apply state as of the last durably applied entry. Its index advances by one, except at a snapshot. */
   #applyState: MemberApplyState
   /** Membership as of the last entry submitted to the metadata store. */
   #confState: MemberApplyState['confState']
+  /** The number of entries that were submitted to the metadata store and are not yet durable. 0 while `restoring`. */
   #applyingCount = 0
   readonly #writes: InflightWrites
+  /** The data of the snapshot that Raft has accepted, until its restore begins. */
   #receivedSnapshot: { readonly index: LogIndex; readonly entries: MetadataEntries } | undefined
-  #isRestoring = false
   /** The last term in which this member sent MsgTimeoutNow. */
   #transferTerm: Term = 0
   /** Before its restart, this member may have confirmed a longer lease. Its timers start once that has expired. */
   #heldTicks: number
   #ticksSinceRenewal = 0
   #isPollScheduled = false
-  #isStopped = false
+  #state: MemberNodeState = 'running'
 
   constructor(deps: MemberNodeDeps, options: MemberNodeOptions) {
     const { log, clock, random, applyState } = deps
@@ -158,7 +167,7 @@ export class MemberNode {
 
   /** 0 when no leader is known. */
   get leader(): MemberId {
-    return this.#isStopped ? 0 : this.#node.leader
+    return this.#state === 'stopped' ? 0 : this.#node.leader
   }
 
   /**
@@ -167,7 +176,7 @@ export class MemberNode {
    */
   get activeLeaderTerm(): Term | undefined {
     const { role, term } = this.#node
-    return !this.#isStopped && role === 'leader' && this.#applyState.term === term ? term : undefined
+    return this.#state !== 'stopped' && role === 'leader' && this.#applyState.term === term ? term : undefined
   }
 
   /** True if this member is the leader in `term` and no other member can have been elected. */
@@ -181,7 +190,7 @@ export class MemberNode {
   }
 
   tick(): void {
-    if (this.#isStopped) return
+    if (this.#state === 'stopped') return
     if (this.#node.role !== 'follower') this.#heldTicks = 0
     if (this.#heldTicks > 0) this.#heldTicks--
     else {
@@ -197,22 +206,22 @@ export class MemberNode {
     const { tickMs, heartbeatTicks } = this.#options
     const renewalTicks = Math.min(heartbeatTicks, this.#lease.durationMs / minRenewalsPerLease / tickMs)
     if (++this.#ticksSinceRenewal >= renewalTicks || !this.#lease.isValid(term)) this.#renewLease()
-    if (!this.#isRestoring) this.#writes.add(this.#deps.log.maybeCompact(this.#applyState.index))
+    if (this.#state !== 'restoring') this.#writes.add(this.#deps.log.maybeCompact(this.#applyState.index))
     this.#schedulePoll()
     this.#deps.onChange()
   }
 
   /** Reclaims disk space used by the Raft log. */
   async purge(): Promise<void> {
-    if (this.#isStopped) return
+    if (this.#state === 'stopped') return
     const needsCompaction = await this.#deps.log.purge()
-    if (needsCompaction && !this.#isStopped && !this.#isRestoring) await this.#deps.log.compact(this.#applyState.index)
+    if (needsCompaction && this.#state === 'running') await this.#deps.log.compact(this.#applyState.index)
   }
 
   /** @param entries the snapshot data, if the message is a snapshot */
   step(message: Message, entries?: MetadataEntries): void {
     // Forwarded proposals are dropped: they could overwrite what a later leader has written.
-    if (this.#isStopped || message.type === 'propose' || !this.#voteGuard.allows(message)) return
+    if (this.#state === 'stopped' || message.type === 'propose' || !this.#voteGuard.allows(message)) return
     // The snapshot data is passed separately from the snapshot message. Drop a message that comes without its data.
     if (message.type === 'snapshot' && entries === undefined) return
 
@@ -246,13 +255,13 @@ export class MemberNode {
   }
 
   reportUnreachable(id: MemberId): void {
-    if (this.#isStopped) return
+    if (this.#state === 'stopped') return
     this.#node.reportUnreachable(id)
     this.#schedulePoll()
   }
 
   reportSnapshot(id: MemberId, succeeded: boolean): void {
-    if (this.#isStopped) return
+    if (this.#state === 'stopped') return
     this.#node.reportSnapshot(id, succeeded)
     this.#schedulePoll()
   }
@@ -280,7 +289,7 @@ export class MemberNode {
 
   /** Transfers leadership to a voter once its log has caught up. */
   transferLeader(to: MemberId): void {
-    if (this.#isStopped) return
+    if (this.#state === 'stopped') return
     this.disk.reset()
     this.#node.transferLeader(to)
     this.#schedulePoll()
@@ -288,7 +297,7 @@ export class MemberNode {
 
   /** True if this member has no group state and is not receiving a snapshot. */
   get isUninitialized(): boolean {
-    return this.#applyState.index === 0 && !this.#isRestoring && this.#node.pendingSnapshot === undefined
+    return this.#applyState.index === 0 && this.#state !== 'restoring' && this.#node.pendingSnapshot === undefined
   }
 
   /** Stops the Raft node. Writes in flight may still complete. */
@@ -297,7 +306,7 @@ export class MemberNode {
   }
 
   #stopWithError(error: Error): void {
-    this.#isStopped = true
+    this.#state = 'stopped'
     this.#lease.expire()
     this.#proposals.failAll(error)
   }
@@ -308,7 +317,7 @@ export class MemberNode {
     submit: (record: Uint8Array) => void,
   ): Promise<void> {
     return new Promise((resolve, reject) => {
-      if (this.#isStopped || this.#node.role !== 'leader') throw new PdNotLeaderError(undefined)
+      if (this.#state === 'stopped' || this.#node.role !== 'leader') throw new PdNotLeaderError(undefined)
       if (this.#proposals.count >= maxProposalCount) throw pdBusyError('metadata changes', maxProposalCount)
       validateChanges(changes)
       try {
@@ -330,7 +339,7 @@ export class MemberNode {
   }
 
   #schedulePoll(): void {
-    if (this.#isPollScheduled || this.#isStopped) return
+    if (this.#isPollScheduled || this.#state === 'stopped') return
     this.#isPollScheduled = true
     // Batch everything that arrives before the microtask runs.
     queueMicrotask(() => {
@@ -340,13 +349,13 @@ export class MemberNode {
   }
 
   #poll(): void {
-    while (!this.#isStopped && !this.#isRestoring && this.#node.hasReady) {
+    while (this.#state === 'running' && this.#node.hasReady) {
       // A snapshot replaces all state, so no other write may be in flight.
       const isIdle = this.#unpersisted.length === 0 && this.#applyingCount === 0
       if (this.#node.pendingSnapshot !== undefined && !isIdle) break
       this.#handleReady(this.#node.ready())
     }
-    if (!this.#isStopped) this.#deps.flush()
+    if (this.#state !== 'stopped') this.#deps.flush()
   }
 
   #handleReady(ready: NumberedReady): void {
@@ -357,7 +366,7 @@ export class MemberNode {
     this.#send(messages)
 
     if (snapshot !== undefined) {
-      this.#isRestoring = true
+      if (this.#state === 'running') this.#state = 'restoring'
       this.#writes.add(this.#restore(ready, snapshot))
       return
     }
@@ -409,7 +418,7 @@ export class MemberNode {
    */
   #onPersisted(pending: PendingReady): void {
     pending.isDurable = true
-    if (this.#isStopped) return
+    if (this.#state === 'stopped') return
     while (this.#unpersisted[0]?.isDurable) {
       const { ready } = this.#unpersisted.shift()!
       this.#send(ready.persistedMessages)
@@ -429,7 +438,9 @@ export class MemberNode {
     this.#applyingCount++
     await this.#deps.store.commit([...changes, { key: groupKeys.applyState, value: encodeApplyState(applyState) }])
     this.#applyingCount--
-    if (this.#isStopped) return
+    if (this.#state === 'stopped') return
+
+    if (checksInvariants) assert(index === this.#applyState.index + 1, 'entries are applied in order, without gaps')
     const wasActiveLeader = this.activeLeaderTerm !== undefined
     this.#applyState = applyState
     this.#node.appliedTo(index)
@@ -465,10 +476,15 @@ export class MemberNode {
     await log.restore(snapshot, ready.hardState, () => store.replace(state))
     // The Ready may also contain entries after the snapshot.
     await log.write(ready)
-    if (this.#isStopped) return
+    if (this.#state === 'stopped') return
+
+    if (checksInvariants) {
+      assert(this.#unpersisted.length === 0, 'no Ready is persisted during a restore')
+      assert(this.#applyingCount === 0, 'no entry is applied during a restore')
+    }
     this.#applyState = applyState
     this.#confState = confState
-    this.#isRestoring = false
+    this.#state = 'running'
     this.#send(ready.persistedMessages)
     this.#node.persisted(ready.number)
     this.#deps.onChange()
@@ -477,7 +493,7 @@ export class MemberNode {
 
   /** Stops Raft after a failed or lost write. Otherwise the member could vouch for data that it does not have. */
   #fail(error: Error): void {
-    if (this.#isStopped) return
+    if (this.#state === 'stopped') return
     this.#stopWithError(error)
     this.#deps.onFailed(error)
   }

@@ -12,7 +12,7 @@ import {
   type Timer,
   unary,
 } from '@stratakv/core'
-import { checkArgument, queueMicrotask, toHex } from '@stratakv/core/internal'
+import { assert, checkArgument, queueMicrotask, toHex } from '@stratakv/core/internal'
 import { resolvePdConfig } from '@stratakv/pd-scheduler/internal'
 import { defaultVersion } from '../cluster-version.ts'
 import { decodeEntry, type EntryJson } from '../etcd-entry.ts'
@@ -91,6 +91,13 @@ const maxStalledTimeouts = 2
 const purgeIntervalMs = 10_000
 
 /**
+ * - `running`: the only state in which a leader term can begin. `close` leads to `closing`, and a failure to `stopped`.
+ * - `closing`: the leader term is ending. Raft still runs, so that the term's last commits settle. Leads to `stopped`.
+ * - `stopped`: Raft, discovery and the transport have stopped for good. The directory stays locked until `close`.
+ */
+type MemberLifecycle = 'running' | 'closing' | 'stopped'
+
+/**
  * One member of a Raft-replicated PD. Every change is durable on a majority before it is acknowledged, so any minority
  * may fail. The leader exposes the PD instance as {@link PlacementDriverMember.current}; followers only know who the
  * leader is.
@@ -118,11 +125,14 @@ export class PlacementDriverMember {
   readonly #discovery: GroupDiscovery
   readonly #listeners = new Set<() => void>()
   #resolveFailed: (error: Error) => void = () => {}
+  /** `#start` sets this and the next two fields together: on opening, and again if this member creates the group. */
   #node!: MemberNode
   #membershipChanges!: MembershipChanges
   #leaderTransfer!: LeaderTransfer
   #members: readonly GroupMember[] = []
+  /** It follows Raft only at the next refresh, so check the lease before serving from it. */
   #leaderTerm: LeaderTerm | undefined
+  /** True once any member has led during this run, which makes every later term a failover. Never reset. */
   #hasSeenLeader = false
   /** True from when another member reports that this one was replaced, until it hears from a leader. */
   #isReplaced = false
@@ -130,7 +140,7 @@ export class PlacementDriverMember {
   #tickCount = 0
   #isRefreshScheduled = false
   #lastNotifiedState = ''
-  #isStopped = false
+  #state: MemberLifecycle = 'running'
   #closing: Promise<void> | undefined
 
   private constructor(
@@ -359,17 +369,20 @@ export class PlacementDriverMember {
   }
 
   async #close(): Promise<void> {
+    if (this.#state === 'running') this.#state = 'closing'
     this.#discovery.close()
     // Keep ticking while the PD instance closes. If there is no quorum, the ticks make the leader step down, which
     // rejects pending commits that would otherwise hang forever.
     await this.#endLeaderTerm()
+    assert(this.#leaderTerm === undefined, 'no leader term begins while a member closes')
+
     this.#stop()
     await this.#directory.store.close()
     await this.#directory.lock.release()
   }
 
   #stop(): void {
-    this.#isStopped = true
+    this.#state = 'stopped'
     this.#ticker?.cancel()
     this.#discovery.close()
     this.#node.stop()
@@ -493,6 +506,10 @@ export class PlacementDriverMember {
     return known !== undefined && isSameMemberInfo(known, this.self) ? 'known' : 'outdated'
   }
 
+  get #isStopped(): boolean {
+    return this.#state === 'stopped'
+  }
+
   get #isRemoved(): boolean {
     return this.#directory.store.get(groupKeys.removed(this.self.id)) !== undefined
   }
@@ -543,7 +560,7 @@ export class PlacementDriverMember {
     if (node.leader !== 0) this.#isReplaced = false
     const term = node.activeLeaderTerm
     if (this.#leaderTerm !== undefined && this.#leaderTerm.term !== term) void this.#endLeaderTerm()
-    if (this.#leaderTerm === undefined && this.#closing === undefined && term !== undefined && node.holdsLease(term)) {
+    if (this.#leaderTerm === undefined && this.#state === 'running' && term !== undefined && node.holdsLease(term)) {
       this.#beginLeaderTerm(term)
     }
     this.#hasSeenLeader ||= this.#leaderTerm !== undefined || (node.leader !== 0 && node.leader !== this.self.id)

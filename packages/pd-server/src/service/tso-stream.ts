@@ -12,6 +12,7 @@ import {
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 import { pdMethods } from '@stratakv/proto'
 import type { TsoRequest, TsoResponse } from '@stratakv/proto/pdpb'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
@@ -44,6 +45,13 @@ interface QueuedRequest {
   readonly release: (() => void) | undefined
 }
 
+/**
+ * - `open`: the client may send more requests.
+ * - `half-closed`: the client has sent its last request. Leads to `ended` once the queue is empty.
+ * - `ended`: the queue is empty, and nothing more is written. An error or a cancellation leads here from either state.
+ */
+type TsoStreamState = 'open' | 'half-closed' | 'ended'
+
 class TsoStream {
   readonly #pd: EmbeddedPlacementDriver
   readonly #stream: RpcStream<TsoRequest, TsoResponse>
@@ -57,9 +65,9 @@ class TsoStream {
   #isHeadBlocked = false
   /** True from a write that fills the stream's send buffer until the buffer drains. */
   #isWriteBufferFull = false
+  /** True from when the queue is full until it is less than half full. */
   #paused = false
-  #halfClosed = false
-  #ended = false
+  #state: TsoStreamState = 'open'
 
   constructor(
     pd: EmbeddedPlacementDriver,
@@ -74,7 +82,7 @@ class TsoStream {
 
     stream.onMessage((request) => this.#receive(request))
     stream.onHalfClose(() => {
-      this.#halfClosed = true
+      if (this.#state === 'open') this.#state = 'half-closed'
       this.#processQueue()
     })
     stream.onDrain(() => {
@@ -82,7 +90,7 @@ class TsoStream {
       this.#processQueue()
     })
     stream.signal.addEventListener('abort', () => {
-      this.#ended = true
+      this.#state = 'ended'
       for (const { release } of this.#queue.splice(0)) release?.()
     })
 
@@ -94,7 +102,7 @@ class TsoStream {
   }
 
   #receive(request: TsoRequest): void {
-    if (this.#ended) return
+    if (this.#state === 'ended') return
     this.#queue.push({ request, receivedAt: this.#clock.now(), release: this.#stream.retainMessage?.() })
     this.#processQueue()
     if (this.#queue.length >= maxQueuedRequests && !this.#paused) {
@@ -105,7 +113,7 @@ class TsoStream {
 
   #processQueue(): void {
     try {
-      while (!this.#isHeadBlocked && !this.#isWriteBufferFull && !this.#ended) {
+      while (!this.#isHeadBlocked && !this.#isWriteBufferFull && this.#state !== 'ended') {
         const next = this.#queue[0]
         if (next === undefined) break
         this.#checkRequest(next.request)
@@ -126,8 +134,8 @@ class TsoStream {
       this.#paused = false
       this.#stream.resume()
     }
-    if (this.#halfClosed && this.#queue.length === 0 && !this.#ended) {
-      this.#ended = true
+    if (this.#state === 'half-closed' && this.#queue.length === 0) {
+      this.#state = 'ended'
       this.#stream.end()
     }
   }
@@ -137,7 +145,8 @@ class TsoStream {
     this.#pd.timestamps(next.request.count).then(
       (timestamp) => {
         // The stream may have closed in the meantime. Discarding the timestamp is harmless.
-        if (this.#ended) return
+        if (this.#state === 'ended') return
+        if (checksInvariants) assert(this.#queue[0] === next, 'a blocked request stays at the head of the queue')
         this.#isHeadBlocked = false
         this.#queue.shift()?.release?.()
         this.#respond(next, timestamp)
@@ -165,8 +174,8 @@ class TsoStream {
   }
 
   #fail(error: unknown): void {
-    if (this.#ended) return
-    this.#ended = true
+    if (this.#state === 'ended') return
+    this.#state = 'ended'
     for (const { release } of this.#queue.splice(0)) release?.()
     this.#stream.fail(toStatusError(error))
   }
