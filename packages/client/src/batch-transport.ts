@@ -11,7 +11,7 @@ import {
   type Telemetry,
   type Timer,
 } from '@stratakv/core'
-import { inBackground, queueMicrotask, setImmediate } from '@stratakv/core/internal'
+import { assert, checksInvariants, inBackground, queueMicrotask, setImmediate } from '@stratakv/core/internal'
 import { tikvMethods } from '@stratakv/proto'
 import {
   BatchCommandsRequest,
@@ -142,17 +142,22 @@ class BatchConnection {
   readonly #options: BatchTransportOptions
   readonly #address: string
   readonly #forwardedHost: string | undefined
+  /** `undefined` until the first flush, and from the end of a stream until the first flush after `#reopenAt`. */
   #stream: BatchStream | undefined
   /** No new stream is opened before this time. */
   #reopenAt: Instant = 0
+  /** The number of streams that have ended since the last response. */
   #failureCount = 0
   /** True while the stream's write buffer is full. */
   #isBlocked = false
   #isFlushScheduled = false
+  /** The commands that have not been sent, oldest first. Their `id` is 0. */
   #queue: PendingCommand[] = []
+  /** The commands that await a response on `#stream`, by `id`. At most `maxInFlight`, and none without a stream. */
   readonly #inFlight = new Map<number, PendingCommand>()
   #nextId = 1
   #timer: Timer | undefined
+  /** When `#timer` fires, or infinity without one. No queued or in-flight command has an earlier deadline. */
   #timerDeadline: Instant = Number.POSITIVE_INFINITY
 
   constructor(
@@ -231,6 +236,7 @@ class BatchConnection {
     const schedule = this.#inFlight.size === 0 ? queueMicrotask : setImmediate
     schedule(() => {
       this.#isFlushScheduled = false
+      if (checksInvariants) this.#assertInvariants()
       inBackground(() => this.#flush())
     })
   }
@@ -364,6 +370,17 @@ class BatchConnection {
 
   #isIdle(): boolean {
     return this.#inFlight.size === 0 && this.#queue.length === 0
+  }
+
+  #assertInvariants(): void {
+    assert(this.#inFlight.size <= this.#options.maxInFlight, 'at most maxInFlight commands are in flight')
+    assert(this.#inFlight.size === 0 || this.#stream !== undefined, 'a command in flight has a stream')
+    assert(
+      this.#queue.every(({ id }) => id === 0),
+      'a queued command has not been sent',
+    )
+    for (const { deadline } of [...this.#inFlight.values(), ...this.#queue])
+      assert(this.#timerDeadline <= deadline, 'the timer fires by the deadline of every command')
   }
 
   /** All commands share one timer, which fires no later than the earliest deadline. */

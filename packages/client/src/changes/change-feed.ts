@@ -10,6 +10,7 @@ import {
   rpcStatus,
   type Timestamp,
 } from '@stratakv/core'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 import { changeDataMethods } from '@stratakv/proto'
 import { type Error as FeedError, ChangeDataRequest_KvAPI as KvApi } from '@stratakv/proto/cdcpb'
 import { type CallScope, type CallScopeFactory, retryPdRequest } from '../call-scope.ts'
@@ -85,6 +86,7 @@ export class ChangeFeed implements SubscriptionOwner {
    */
   #suspendedSpans: Span[] = []
   #lastRequestId = 0
+  /** True while the merger is full and the consumer is not waiting. It applies to all streams, including new ones. */
   #isPaused = false
   /**
    * When the last batch was emitted. The initial value lets the first batch be emitted as soon as all regions are
@@ -97,7 +99,9 @@ export class ChangeFeed implements SubscriptionOwner {
   #resolvedTsRequestedFor: Timestamp | undefined
   #safePoint: ConsumerSafePoint | undefined
   readonly #lockResolver: AbandonedLockResolver
+  /** The consumer's call that waits for a batch. There is at most one. */
   #pendingNext: { resolve(batch: ChangeBatch): void; reject(error: unknown): void } | undefined
+  /** Set once, by `close`. From then on, the feed has no streams, no subscriptions and no `#pendingNext`. */
   #closeReason: { readonly error: unknown } | undefined
   /** Called once, when the feed has ended. */
   onClosed: () => void = () => {}
@@ -126,6 +130,7 @@ export class ChangeFeed implements SubscriptionOwner {
    * Waits for the next batch. Calls must not run concurrently. Rejects with the error that the feed was closed with.
    */
   next(): Promise<ChangeBatch> {
+    if (checksInvariants) assert(this.#pendingNext === undefined, 'calls of next must not overlap')
     if (this.#closeReason !== undefined) return Promise.reject(this.#closeReason.error)
     // The caller has requested the next batch, so it has finished processing the previous one.
     if (this.#lastCheckpoint !== undefined) this.#safePoint?.advance(this.#lastCheckpoint)

@@ -1,5 +1,5 @@
 import { emptyBytes, maxTimestamp, type Timestamp } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
@@ -32,10 +32,13 @@ export class HeldLocks {
   readonly #held = new Map<string, Uint8Array>()
   /** The for_update_ts of the held locks that were acquired with fair locking. */
   readonly #fairLocks = new Map<string, Timestamp>()
+  /** Between calls, it is one of `#held`, or `undefined` if no lock is held. */
   #primary: Uint8Array | undefined
+  /** Never decreases, and is never below `#readTs`. */
   #forUpdateTs: Timestamp
   /** A written key must not have changed after this timestamp. */
   #readTs: Timestamp
+  /** Set and cleared together with `#primary`. */
   #heartbeat: LockHeartbeat | undefined
   #pendingCallCount = 0
   /**
@@ -154,6 +157,8 @@ export class HeldLocks {
       // Wait for pending rollbacks, because a late rollback could remove a lock that this call reacquires.
       if (this.#pendingRollbacks !== undefined) await scope.withinBudget(this.#pendingRollbacks)
       this.#pendingRollbacks = undefined
+
+      if (checksInvariants) this.#assertPrimaryIsHeld()
       try {
         await work()
       } catch (error) {
@@ -205,6 +210,11 @@ export class HeldLocks {
       )
       throw error
     }
+  }
+
+  #assertPrimaryIsHeld(): void {
+    if (this.#primary === undefined) assert(this.#held.size === 0, 'held locks must have a primary')
+    else assert(this.#held.has(keyToString(this.#primary)), 'the primary must be locked')
   }
 
   #raiseForUpdateTs(forUpdateTs: Timestamp): void {

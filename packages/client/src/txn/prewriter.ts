@@ -1,4 +1,5 @@
 import type { Region, Timestamp } from '@stratakv/core'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
@@ -49,19 +50,26 @@ export class Prewriter {
   readonly #env: TxnEnv
   readonly #txn: CommittingTxn
   readonly #plan: CommitPlan
+  /** Whether the next request asks for async commit. It can only change to false. */
   #asyncCommit: boolean
+  /** Whether the next request asks for 1PC, in which case it has all keys. It can only change to false. */
   #onePhase: boolean
+  /** Never decreases. With async commit, its final value is the commit timestamp. */
   #minCommitTs: Timestamp
+  /** 0 unless a store has confirmed a one-phase commit. */
   #onePhaseCommitTs: Timestamp = 0n
   /**
    * True if a 1PC request got no response and its retry found the cached region stale. The first request may have
    * committed the transaction.
    */
   #mayHaveOnePhaseCommitted = false
+  /** True once a store has declined async commit or 1PC. */
   #didFallBack = false
+  /** The number of mutations whose prewrite a store has confirmed. None of them is in `#undetermined`. */
   #lockedCount = 0
   /** Positions of mutations that may be locked: they were sent, but no response has confirmed the outcome. */
   readonly #undetermined = new Set<number>()
+  /** True once a batch has failed. The other batches then stop at their next attempt. */
   #hasFailed = false
 
   constructor(env: TxnEnv, txn: CommittingTxn, plan: CommitPlan, fastCommit: FastCommitOptions) {
@@ -107,6 +115,12 @@ export class Prewriter {
       }
       throw error
     }
+
+    if (checksInvariants) {
+      assert(this.#lockedCount === mutations.length, 'a successful prewrite has covered each key once')
+      assert(this.#undetermined.size === 0, 'a successful prewrite leaves no key undetermined')
+    }
+
     if (this.#didFallBack) this.#env.fastCommitGate.onFallback()
     if (this.#onePhaseCommitTs !== 0n) return { type: 'one-phase-committed', commitTs: this.#onePhaseCommitTs }
     if (this.#asyncCommit) return { type: 'async-committed', commitTs: this.#minCommitTs }

@@ -61,6 +61,15 @@ export async function* scanPages(
   }
 }
 
+/**
+ * How far a scan has got in its range. It only moves down this list, and may skip a state.
+ *
+ * - `first-region`: it has not crossed a region boundary.
+ * - `later-region`: it has crossed one, and a part of the range remains.
+ * - `exhausted`: nothing of the range remains.
+ */
+type ScanPosition = 'first-region' | 'later-region' | 'exhausted'
+
 /** The state of a scan. Each page is one request to one region. */
 class SnapshotScan {
   readonly #regions: RegionRequests
@@ -76,8 +85,7 @@ class SnapshotScan {
   #start: Uint8Array
   #end: Uint8Array
   #remainingCount: number
-  #hasLeftRegion = false
-  #isDone = false
+  #position: ScanPosition = 'first-region'
 
   constructor(
     regions: RegionRequests,
@@ -96,12 +104,12 @@ class SnapshotScan {
     this.#reverse = reverse
     this.#remainingCount = options.limit ?? Number.POSITIVE_INFINITY
     this.#pageSize = new AdaptivePageSize(options.pageSize ?? defaultScanPageSize)
-    this.#isDone = end.length > 0 && compareBytes(start, end) >= 0
+    if (end.length > 0 && compareBytes(start, end) >= 0) this.#position = 'exhausted'
   }
 
   /** The next page, which is never empty; `undefined` when there are no more pairs. */
   async nextPage(scope: CallScope): Promise<readonly KeyValue[] | undefined> {
-    while (!this.#isDone && this.#remainingCount > 0) {
+    while (this.#position !== 'exhausted' && this.#remainingCount > 0) {
       const region = await this.#locate(scope)
       const range = intersectWithRegion(region, { start: this.#start, end: this.#end })
       if (range === undefined) {
@@ -158,7 +166,7 @@ class SnapshotScan {
   #locate(scope: CallScope): Region | Promise<Region> {
     if (this.#reverse) return this.#regions.locateBefore(scope, this.#end)
     // A scan that has left its first region is likely to visit more.
-    return this.#hasLeftRegion
+    return this.#position === 'later-region'
       ? this.#regions.locateWithPrefetch(scope, this.#start, this.#end)
       : this.#regions.locate(scope, this.#start)
   }
@@ -206,15 +214,15 @@ class SnapshotScan {
     const lastKey = error?.locked?.key ?? key
     if (this.#reverse) this.#end = encodeBytes(lastKey)
     else this.#start = encodeBytes(keyAfter(lastKey))
-    this.#isDone = this.#end.length > 0 && compareBytes(this.#start, this.#end) >= 0
+    if (this.#end.length > 0 && compareBytes(this.#start, this.#end) >= 0) this.#position = 'exhausted'
   }
 
   /** Continues with the next region, because this one has no more keys in the range. */
   #advancePastRegion({ startKey, endKey }: Region): void {
     const next = this.#reverse ? startKey : endKey
-    this.#hasLeftRegion = true
     if (this.#reverse) this.#end = next
     else this.#start = next
-    this.#isDone = next.length === 0 || (this.#end.length > 0 && compareBytes(this.#start, this.#end) >= 0)
+    const isLast = next.length === 0 || (this.#end.length > 0 && compareBytes(this.#start, this.#end) >= 0)
+    this.#position = isLast ? 'exhausted' : 'later-region'
   }
 }
