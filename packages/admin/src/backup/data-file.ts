@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { type Checksum, compareBytes, emptyBytes, FileNotFoundError, KiB } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { BackupFile, ObjectStorage } from './backup-storage.ts'
 import {
   blockHeaderBytes,
@@ -29,6 +30,13 @@ export interface DataFileDeps {
   readonly identities?: Identities | undefined
 }
 
+/**
+ * - `open`: pairs may be added. `finish` leads to `sealed`, and `close` to `closed`.
+ * - `sealed`: `finish` is running or has failed. The end block may have been written, so only `close` may be called.
+ * - `closed`: the file is complete or abandoned.
+ */
+type WriterState = 'open' | 'sealed' | 'closed'
+
 /** Writes one data file. Calls must not overlap. */
 export class DataFileWriter {
   readonly #deps: DataFileDeps
@@ -38,10 +46,13 @@ export class DataFileWriter {
   readonly #hash = createHash('sha256')
   readonly #checksummer: PairChecksummer
   readonly #fileSink: ByteSink = { write: (chunks) => this.#append(chunks), end: async () => {}, abort: async () => {} }
+  #state: WriterState = 'open'
   #sink = this.#fileSink
+  /** The pairs that have not been written. `#blockBytes` is their size before compression. */
   #block: Pair[] = []
   #blockBytes = 0
   #blockCount = 0
+  /** The number of bytes that were passed to the file, which are exactly those in `#hash`. */
   #sizeBytes = 0
   #firstKey: Uint8Array | undefined
   #lastKey: Uint8Array | undefined
@@ -84,6 +95,7 @@ export class DataFileWriter {
    * @throws BACKUP_SCAN_ORDER
    */
   async add(pair: Pair): Promise<void> {
+    assert(this.#state === 'open', 'pairs are added only to an open data file')
     if (this.#lastKey !== undefined && compareBytes(pair.key, this.#lastKey) <= 0) {
       throw scanOrderError(this.#lastKey, pair.key)
     }
@@ -97,11 +109,16 @@ export class DataFileWriter {
 
   /** Writes the end block and syncs the file. The caller must also sync the directory to make the file name durable. */
   async finish(): Promise<DataFileEntry> {
+    assert(this.#state === 'open', 'only an open data file can be finished')
+    this.#state = 'sealed'
+
     await this.#flush()
     await this.#sink.write(encodeEndBlock(this.#deps.checksum, this.#blockCount))
     await this.#sink.end()
     await this.#file.sync('all')
     await this.#file.close()
+    this.#state = 'closed'
+
     return {
       name: this.#name,
       sizeBytes: this.#sizeBytes,
@@ -115,6 +132,7 @@ export class DataFileWriter {
 
   /** Abandons the file. It has no end block, so readers treat it as incomplete. */
   async close(): Promise<void> {
+    this.#state = 'closed'
     await this.#sink.abort()
     await this.#file.close()
   }

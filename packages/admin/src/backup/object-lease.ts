@@ -23,9 +23,13 @@ export class ObjectLease {
   readonly #object: LeaseObject
   /** The start of the object's text: the holder for people, and a token that is unique to this lease. */
   readonly #owner: string
+  /** The ETag that the next write expects, or `undefined` if it expects no object. */
   #etag: string | undefined
+  /** Part of the object's text, so that every write changes the ETag. */
   #renewalCount = 0
+  /** When the last confirmed write started. Nobody can take over until `leaseMs` after it. */
   #renewedAt: Instant = Number.NEGATIVE_INFINITY
+  /** The write in flight. There is at most one, because each needs the ETag of the previous one. */
   #renewal: Promise<void> | undefined
   #timer: Timer | undefined
   #isReleased = false
