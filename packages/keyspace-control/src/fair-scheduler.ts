@@ -59,8 +59,10 @@ export interface FairSchedulerDeps {
 /** Shares an overloaded store between tenants. It delays nothing while only one is active, or the store keeps up. */
 export class FairScheduler {
   readonly #deps: FairSchedulerDeps
+  /** Includes every share that has waiting commands, because `#dispatch` looks nowhere else. */
   readonly #active = new Set<Share>()
   #overloadedAt: Instant = Number.NEGATIVE_INFINITY
+  /** Until `close`, a probe is scheduled whenever several shares are active. */
   #probe: Timer | undefined
   #isDispatching = false
   #isClosed = false

@@ -27,6 +27,13 @@ const sizeLagMs = 90_000
 /** A request that would wait longer for the tenant's bandwidth is rejected. */
 const maxThrottleWaitMs = 1000
 
+/**
+ * - `idle`: the last refresh, if any, has succeeded. A request that finds old settings leads to `refreshing`.
+ * - `refreshing`: one refresh is in flight. Leads to `idle` or `failed`.
+ * - `failed`: like `idle`, but PD is failing, so no request waits for the next refresh.
+ */
+type RefreshState = 'idle' | 'refreshing' | 'failed'
+
 /** A keyspace, or TiDB's data, as one store sees it. It asks PD only while requests arrive. */
 export class Tenant {
   readonly share = new Share()
@@ -42,13 +49,15 @@ export class Tenant {
   reportedBytes = 0
   readonly #deps: TenantDeps
   readonly #owner: KeyspaceOwner
+  /** When the last refresh started, whatever its outcome. */
   #refreshedAt: Instant = Number.NEGATIVE_INFINITY
-  #isRefreshing = false
-  #hasFailed = false
+  #refreshState: RefreshState = 'idle'
+  /** Set while requests must wait for the refresh in flight. */
   #blocking: Promise<void> | undefined
   #addedBytes = 0
   /** The recent reports of PD, each minus `#addedBytes` at that time. Oldest first. */
   #baselines: { readonly at: Instant; readonly bytes: number }[] = []
+  /** The maximum of `#baselines`, or 0 before the first report. */
   #highestBaseline = 0
 
   constructor(deps: TenantDeps, owner: KeyspaceOwner) {
@@ -75,24 +84,23 @@ export class Tenant {
   /** Returns a promise if the settings are too old to be used. It never rejects, and PD cannot delay it for long. */
   refresh(now: Instant): Promise<void> | undefined {
     const ageMs = now - this.#refreshedAt
-    if (ageMs < refreshAfterMs || this.#isRefreshing) return this.#blocking
+    if (ageMs < refreshAfterMs || this.#refreshState === 'refreshing') return this.#blocking
 
+    const isPdFailing = this.#refreshState === 'failed'
     this.#refreshedAt = now
-    this.#isRefreshing = true
+    this.#refreshState = 'refreshing'
     const { clock, logger } = this.#deps
-    const onEnd = (hasFailed: boolean) => {
-      this.#isRefreshing = false
-      this.#hasFailed = hasFailed
-    }
     const done = this.#load(now).then(
-      () => onEnd(false),
+      () => {
+        this.#refreshState = 'idle'
+      },
       (error) => {
-        onEnd(true)
+        this.#refreshState = 'failed'
         logger.debug('failed to read a keyspace from PD', { keyspace: this.name, error: String(error) })
       },
     )
 
-    if (ageMs < maxAgeMs || this.#hasFailed || this.#owner === 'tidb') return undefined
+    if (ageMs < maxAgeMs || isPdFailing || this.#owner === 'tidb') return undefined
     this.#blocking = new Promise((resolve) => {
       const end = () => {
         timer.cancel()
