@@ -44,11 +44,15 @@ export class PolicyCache {
   readonly #deps: PolicyCacheDeps
   readonly #members: ReadonlySet<string | undefined>
   readonly #member = new Caller([{ role: 'member' }], true)
+  /** `undefined` until the first read. `#callers` and `#stranger` are derived from it, and change with it. */
   #policy: Policy | undefined
   #callers = new Map<string | undefined, Caller>()
   #stranger = new Caller([], true)
+  /** Refreshes are numbered in the order in which they start. */
   #startedCount = 0
+  /** Never decreases, so that a slow read cannot bring back a revoked grant. Infinite after `close`. */
   #appliedNumber = 0
+  /** The number of polls in flight, at most `maxPollsInFlight`. */
   #pollCount = 0
   #timer: Timer
 
