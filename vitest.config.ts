@@ -29,12 +29,12 @@ function tierOptions(tier: Tier) {
     sequence: { sequencer: TierSequencer },
     passWithNoTests: tier === tiers.package,
     // Makes `forSeeds` of packages/testkit try a tenth of the seeds.
-    env: { STRATA_QUICK: '10' },
+    ...(tier !== tiers.seeds && { env: { STRATA_QUICK: '10' } }),
     reporters: [new SlowTestReporter(), ...(hasRocksdb ? [] : [new RocksdbSkipReporter()]), 'default'],
     // The reporter lists the tests that take longer than this.
     slowTestThreshold: 2000,
     // People wait for these tiers, whose tests need about two seconds. A poll ends first, because its error says more.
-    ...(tier !== tiers.merge && { expect: { poll: { timeout: 50_000 } } }),
+    ...((tier === tiers.quick || tier === tiers.package) && { expect: { poll: { timeout: 50_000 } } }),
     ...(tier === tiers.quick && { testTimeout: 60_000, hookTimeout: 60_000 }),
   }
 }

@@ -2,11 +2,11 @@
 export TURBO_TELEMETRY_DISABLED=1
 # Compiled crates are shared between clones, as Go modules and Maven artifacts are.
 export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/stratakv/cargo}
-results=()
-# The end of each failed step's output, which the summary repeats: a CI service may keep only the end of the log.
-excerpts=''
-failed=0
-skipped=0
+# In files, because steps can run in the background. `excerpts` has the end of each failed step's output, which the
+# summary repeats: a CI service may keep only the end of the log.
+report=$(mktemp -d)
+trap 'rm -r "$report"' EXIT
+touch "$report/results" "$report/excerpts"
 
 excerpt() { sed 's/\x1b\[[0-9;]*m//g' "$1" | { grep -Ev '^ *(✓|↓|ok |$)' || true; } | tail -n 60 | cut -c 1-200; }
 
@@ -17,15 +17,20 @@ step() {
   shift
   log=$(mktemp)
   printf '\n== %s\n' "$name"
-  "$@" 2>&1 | tee "$log" || if [ $? -eq 77 ]; then result=SKIPPED skipped=$((skipped + 1)); else result=FAILED failed=$((failed + 1)); fi
-  [ "$result" != FAILED ] || excerpts+=$'\n'"== $name FAILED"$'\n'$(excerpt "$log")$'\n'
+  "$@" 2>&1 | tee "$log" || if [ $? -eq 77 ]; then result=SKIPPED; else result=FAILED; fi
+  [ "$result" != FAILED ] || printf '\n== %s FAILED\n%s\n' "$name" "$(excerpt "$log")" >>"$report/excerpts"
   rm "$log"
-  results+=("$name: $result, $((SECONDS - started)) s")
+  echo "$name: $result, $((SECONDS - started)) s" >>"$report/results"
 }
 
+count_results() { grep -c ": $1, " "$report/results" || true; }
+
 summary() {
-  printf '%s\n' "$excerpts" "${results[@]}" "ci: $((${#results[@]} - failed - skipped)) passed, $failed failed, $SECONDS s"
-  [ "$failed" -eq 0 ]
+  cat "$report/excerpts"
+  echo
+  cat "$report/results"
+  echo "ci: $(count_results ok) passed, $(count_results FAILED) failed, $SECONDS s"
+  [ "$(count_results FAILED)" -eq 0 ]
 }
 
 install_tool() {

@@ -1,19 +1,25 @@
 #!/usr/bin/env bash
-# npm run test:all: the full suite. `npm run test:all -- NAME...` runs only the named steps.
+# The checks that take too long for `.ci/run`. See "Test suites" in CONTRIBUTING.md.
+#   --suite nightly|release|bench   one suite
+#   STEP...                         the named steps
+#   no arguments                    `.ci/run`, and then all suites
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 source scripts/steps.sh
 
-check_lint() { npm run --silent lint && npm run --silent types; }
 check_unused() { node tools/run.mjs knip --config tools/knip.jsonc --no-progress --no-config-hints; }
-check_tests() { npx vitest run --tags-filter '!native'; }
+check_seeds() { npx vitest run --mode seeds; }
+check_low-risk() { npx vitest run --mode low-risk; }
 check_raft-scenarios() { node conformance/dist/raft-scenarios/main.js; }
 check_sim() {
   node sim/dist/main.js --kept && node sim/dist/main.js --seed 1 --seeds 30 && node sim/dist/main.js --kv --seed 1 --seeds 20 &&
     node sim/dist/main.js --lasting --seed 1 --seeds 5 --minutes 6
 }
 check_fuzz() { npm run --silent fuzz -- --runs 2000 --seed 1; }
-check_chaos() { ! command -v go >/dev/null || npm run --silent chaos -- --seconds 60 --access-control 1 "$@"; }
+check_chaos() {
+  command -v go >/dev/null || return 77
+  node conformance/dist/chaos/main.js --seconds 60 --access-control 1 "$@"
+}
 # Exit code 77 means that the privileges or tools are missing. The program says which.
 check_power() { node conformance/dist/power-failure/main.js --rounds "${POWER_FAILURES:-6}" "$@"; }
 # Applications and clusters on the portable engine.
@@ -42,13 +48,16 @@ check_browser() {
 }
 
 check_workflows() {
-  command -v micromamba >/dev/null || return 0
+  command -v micromamba >/dev/null || return 77
   node tools/runtimes.mjs shellcheck --version >/dev/null &&
     node tools/runtimes.mjs actionlint -shellcheck "node tools/runtimes.mjs shellcheck"
 }
 
 # Runs after `native`, whose binary it reuses.
-check_release() { ! command -v cargo >/dev/null || ! command -v micromamba >/dev/null || npm run --silent release:rehearse; }
+check_release() {
+  command -v cargo >/dev/null && command -v micromamba >/dev/null || return 77
+  npm run --silent release:rehearse
+}
 
 # Shows that every benchmark runs. The numbers mean nothing.
 check_benchmarks() {
@@ -58,14 +67,56 @@ check_benchmarks() {
   for name in $names; do node bench/dist/main.js "$name" --quick || return; done
 }
 
-steps=(lint unused tests packages applications platforms api workflows native release raft-scenarios sim fuzz chaos power portable strict clients tidb docs browser benchmarks generated)
-[ $# -gt 0 ] || set -- "${steps[@]}"
-for name in "$@"; do
-  declare -F "check_$name" >/dev/null || { echo "unknown step $name; the steps are: ${steps[*]}" >&2; exit 2; }
-done
+run_steps() {
+  local name
+  for name in "$@"; do step "$name" "check_$name"; done
+}
 
+# overlap 'STEP...' 'STEP...': real clusters spend much of their time waiting for timeouts and restarts. So the second
+# list runs beside the first, at a lower priority. Its output follows at the end.
+# shellcheck disable=SC2086
+overlap() {
+  local background
+  # In a process group of its own, so that an interrupt can end all of it.
+  set -m
+  run_steps $2 </dev/null >"$report/background" 2>&1 &
+  background=$!
+  set +m
+  trap 'kill -- "-$background"; exit 130' INT TERM HUP
+  renice -n 5 -g "$background" >/dev/null || true
+
+  run_steps $1
+  printf '\n== waiting for: %s\n' "$2"
+  wait "$background"
+  trap - INT TERM HUP
+  cat "$report/background"
+}
+
+suite_nightly() { overlap 'chaos power clients tidb' 'sim seeds raft-scenarios fuzz strict'; }
+
+suite_release() {
+  run_steps native
+  overlap 'portable low-risk browser' 'unused workflows docs applications platforms release'
+}
+
+suite_bench() { run_steps benchmarks; }
+
+# require_known check|suite NAME
+require_known() {
+  declare -F "$1_$2" >/dev/null && return
+  echo "unknown name '$2'; choose from: $(compgen -A function "$1_" | sed "s/^$1_//" | xargs)" >&2
+  exit 2
+}
+
+if [ "${1:-}" = --suite ]; then require_known suite "${*:2}"; else for name in "$@"; do require_known check "$name"; done; fi
+
+[ $# -gt 0 ] || step ci bash .ci/run
 require_tools go cargo mvn cc strace ip chromium micromamba
 node tools/run.mjs
 npm run --silent build
-for name in "$@"; do step "$name" "check_$name"; done
+case ${1:-} in
+  '') for name in nightly release bench; do "suite_$name"; done ;;
+  --suite) "suite_$2" ;;
+  *) run_steps "$@" ;;
+esac
 summary

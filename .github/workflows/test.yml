@@ -5,12 +5,17 @@ on:
   push:
     branches: [main]
   schedule:
-    - cron: "17 3 * * 1"
+    - cron: "17 3 * * *"
   workflow_dispatch:
+    inputs:
+      suite:
+        description: The suite to run
+        type: choice
+        options: [nightly, release, bench]
   workflow_call:
     inputs:
       all-tests:
-        description: Also run every tagged test, with all its seeds
+        description: Also run the nightly suite and the release suite
         type: boolean
         default: false
 
@@ -40,11 +45,13 @@ jobs:
       - run: bash .ci/run
 
   suite:
-    name: Release rehearsal, or weekly the full suite
+    name: ${{ matrix.suite }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
-    env:
-      FULL: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: ${{ fromJSON(inputs.all-tests && '["nightly", "release"]' || format('["{0}"]', inputs.suite || github.event_name == 'schedule' && 'nightly' || 'rehearsal')) }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -66,14 +73,14 @@ jobs:
       # The runner's image has Rust, Java 17, Maven, a C compiler and Chromium.
       - run: sudo apt-get update && sudo apt-get install -y strace
       - run: npm ci
-      - if: env.FULL == 'false' && inputs.all-tests
-        run: npm run test:all -- tests native
-      - if: env.FULL == 'false'
+      - if: matrix.suite == 'rehearsal'
         run: npm run test:all -- unused workflows release
-      - if: env.FULL == 'true'
-        name: npm run test:all
+      - if: matrix.suite != 'rehearsal'
+        name: npm run test:${{ matrix.suite }}
+        env:
+          SUITE: ${{ matrix.suite }}
         run: |
           # Chromium's sandbox needs user namespaces, which Ubuntu restricts.
           sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
           sudo apt-get install -y qemu-user wine
-          npm run test:all
+          npm run "test:$SUITE"
