@@ -3,7 +3,7 @@
 /** The packages on the first page. The other entry points of a package follow its main one. */
 export const packageCategories = {
   'Build an application': 'kv client admin',
-  'Run a node': 'server status-server dashboard access-control keyspace-control coprocessor',
+  'Run a node': 'server status-server dashboard access-control keyspace-control coprocessor cluster-records',
   'Interfaces and their implementations': 'core rocksdb-engine sqlite-engine memory file-io file-io-native',
   'Components that work alone':
     'raft raft-engine pd-scheduler flow-control pessimistic-lock api-v2 profiler wasm proto',
@@ -45,6 +45,13 @@ export const exportCategories = {
   'client/compliance': { Transactions: 'txnClientCases txn-*', 'Raw API': 'raw-*' },
   'client/grpc': { Connection: 'connect *' },
   'client/pd-http': { Client: 'PdHttpClient *', Responses: 'pd-http/pd-responses.ts' },
+  'cluster-records': {
+    'Reading and writing': 'TypedRecord record.ts catalog.ts',
+    'Backups and stores': 'backups.ts stores.ts store-drain.ts',
+    'GC and TiDB': 'gc.ts tidb.ts',
+    'Access control and keyspaces': 'access.ts keyspaces.ts',
+    Requests: 'request-sources.ts rejection.ts',
+  },
   coprocessor: { Module: 'coprocessor' },
   core: {
     'Key-value engine': 'KvEngine kv-engine.ts column-family.ts',
