@@ -1,5 +1,6 @@
 import { readdirSync, statSync } from 'node:fs'
-import { accessModeRecord, type Rpc, RpcStatusError, rpcStatus } from '@stratakv/core'
+import { accessModeRecord } from '@stratakv/cluster-records'
+import { type Rpc, RpcStatusError, rpcStatus } from '@stratakv/core'
 import { etcdKvMethods, pdMethods, tikvMethods as tikv } from '@stratakv/proto'
 import { RawGetRequest } from '@stratakv/proto/kvrpcpb'
 import { PlacementDriverNode, StorageNode } from '@stratakv/server'
@@ -44,7 +45,7 @@ describe('a node', () => {
     {
       await using pd = await open(true)
       await pd.serve()
-      expect((await pd.placementDriver!.records.read(accessModeRecord))[0]?.text).toBe('enforce')
+      expect((await pd.placementDriver!.records.read(accessModeRecord.name))[0]?.text).toBe('enforce')
     }
     await using pd = await open(false)
     await expect(pd.serve()).rejects.toThrow('the cluster enforces access control')

@@ -5,17 +5,9 @@ import { probeService } from '@stratakv/access-control/internal'
 import { keyspaceKey } from '@stratakv/api-v2'
 import { connect } from '@stratakv/client/grpc'
 import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
+import { accessModeRecord, grantRecords } from '@stratakv/cluster-records'
 import { coprocessor } from '@stratakv/coprocessor'
-import {
-  accessModeRecord,
-  emptyBytes,
-  grantsPrefix,
-  type MethodDefinition,
-  type Rpc,
-  sleep,
-  systemClock,
-  systemRandom,
-} from '@stratakv/core'
+import { emptyBytes, type MethodDefinition, type Rpc, sleep, systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { keyspaceControl } from '@stratakv/keyspace-control'
 import { healthMethods } from '@stratakv/proto'
@@ -143,11 +135,11 @@ export class SharedCluster implements AsyncDisposable {
   }
 
   grant(identity: string, grants: string, options?: { waits: boolean }): Promise<void> {
-    return this.setRecord(`${grantsPrefix}${identity}`, grants, options)
+    return this.setRecord(grantRecords.of(identity).name, grants, options)
   }
 
   setMode(mode: 'audit' | 'enforce'): Promise<void> {
-    return this.setRecord(accessModeRecord, mode)
+    return this.setRecord(accessModeRecord.name, mode)
   }
 
   /** @param connection names a connection of its own */

@@ -1,5 +1,5 @@
+import { backupSource } from '@stratakv/cluster-records'
 import type { Timestamp } from '@stratakv/core'
-import { backupSource } from '@stratakv/core/internal'
 import { Mutation, Op } from '@stratakv/proto/kvrpcpb'
 import { internalsOf } from '@stratakv/server/internal'
 import { describe, expect, it } from 'vitest'

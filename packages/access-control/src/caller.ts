@@ -1,5 +1,6 @@
 import assert from 'node:assert'
-import { type Grant, isKeyspaceRole, type Role } from './grants.ts'
+import type { Grant, Role } from '@stratakv/cluster-records'
+import { isKeyspaceRole } from './grants.ts'
 import type { Owner } from './key-owner.ts'
 
 /** A greater level includes the lesser ones. */

@@ -1,5 +1,6 @@
+import { type Grant, grantRecords } from '@stratakv/cluster-records'
 import { Caller, level } from './caller.ts'
-import { formatGrant, type Grant, isKeyspaceRole, parseGrants } from './grants.ts'
+import { formatGrant, isKeyspaceRole } from './grants.ts'
 import type { Policy } from './policy.ts'
 import { methodRules } from './rules/method-rules.ts'
 import { findRouteRule } from './rules/route-rules.ts'
@@ -38,7 +39,7 @@ export function explain(
   if (rule === undefined) return undefined
   if (rule.roles === 'anyone') return { isAllowed: true, reasons: [`${operation} needs no role.`] }
 
-  const { grants } = new Caller(parseGrants(policy.grants.get(identity) ?? '') ?? [], policy.hasKeyspaces)
+  const { grants } = new Caller(grantRecords.tryDecode(policy.grants.get(identity) ?? '') ?? [], policy.hasKeyspaces)
   const appliesTo = (caller: Caller) =>
     keyspace === undefined ||
     !policy.hasKeyspaces ||

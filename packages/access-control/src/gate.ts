@@ -1,4 +1,5 @@
 import assert from 'node:assert'
+import { tenantFeedHeader } from '@stratakv/cluster-records'
 import {
   type Counter,
   chain,
@@ -10,7 +11,6 @@ import {
   type RpcStream,
   rpcStatus,
   StrataError,
-  tenantFeedHeader,
   textResponse,
   type UnaryHandler,
 } from '@stratakv/core'

@@ -4,5 +4,6 @@
  *
  * @packageDocumentation
  */
+
+export type { Role } from '@stratakv/cluster-records'
 export { type AccessControl, accessControl } from './access-control.ts'
-export type { Role } from './grants.ts'

@@ -2,5 +2,5 @@
 
 export { explain } from './explain.ts'
 export { probeService } from './gate.ts'
-export { formatGrant, formatGrants, type Grant, isKeyspaceRole, parseGrants, roles } from './grants.ts'
+export { formatGrant, isKeyspaceRole, roles } from './grants.ts'
 export { readPolicy } from './policy.ts'

@@ -1,7 +1,6 @@
+import { accessModeRecord, accessRecordsPrefix, apiVersionRecord, grantRecords } from '@stratakv/cluster-records'
 import type { Clock, ClusterRecords, Logger, Timer } from '@stratakv/core'
-import { accessModeRecord, accessRecordsPrefix, apiVersionRecord, grantsPrefix } from '@stratakv/core'
 import { Caller } from './caller.ts'
-import { parseGrants } from './grants.ts'
 
 /** The records of access control at one time. */
 export interface Policy {
@@ -14,13 +13,19 @@ export interface Policy {
 
 /** @throws an error of the PD client */
 export async function readPolicy(records: ClusterRecords): Promise<Policy> {
-  const [found, [version]] = await Promise.all([records.read(accessRecordsPrefix), records.read(apiVersionRecord)])
-  const mode = found.find(({ name }) => name === accessModeRecord)?.text
-  const grants = found.filter(({ name }) => name.startsWith(grantsPrefix))
+  const [found, storedVersion] = await Promise.all([
+    records.read(accessRecordsPrefix),
+    apiVersionRecord.readRaw(records),
+  ])
+  const mode = found.find(({ name }) => name === accessModeRecord.name)
+  const grants = found.filter(({ name }) => name.startsWith(grantRecords.prefix))
+
+  // A malformed record gets its strictest meaning. Throwing instead would keep revocations from taking effect.
+  const version = (storedVersion && apiVersionRecord.tryDecode(storedVersion.text)) ?? 'V2'
   return {
-    mode: mode === undefined || mode === 'audit' ? mode : 'enforce',
-    hasKeyspaces: !version?.text.startsWith('V1'),
-    grants: new Map(grants.map(({ name, text }) => [name.slice(grantsPrefix.length), text])),
+    mode: mode && (accessModeRecord.tryDecode(mode.text) ?? 'enforce'),
+    hasKeyspaces: version === 'V2',
+    grants: new Map(grants.map(({ name, text }) => [grantRecords.idOf(name), text])),
   }
 }
 
@@ -84,7 +89,7 @@ export class PolicyCache {
     const number = ++this.#startedCount
     const policy = await readPolicy(records)
     // The record keeps nodes without access control out of the cluster.
-    if (policy.mode === undefined) await records.replace(accessModeRecord, 0, 'enforce')
+    if (policy.mode === undefined) await accessModeRecord.replace(records, 0, 'enforce')
     if (number < this.#appliedNumber) return
     this.#appliedNumber = number
     this.#apply({ ...policy, mode: policy.mode ?? 'enforce' })
@@ -112,7 +117,7 @@ export class PolicyCache {
     this.#stranger = new Caller([], policy.hasKeyspaces)
     this.#callers = new Map()
     for (const [identity, text] of policy.grants) {
-      const grants = parseGrants(text)
+      const grants = grantRecords.tryDecode(text)
       if (grants === undefined) this.#deps.logger.error('ignoring malformed grants', { identity })
       this.#callers.set(identity, new Caller(grants ?? [], policy.hasKeyspaces, identity))
     }

@@ -1,10 +1,10 @@
+import type { Grant } from '@stratakv/cluster-records'
 import { type MethodBinding, type RpcStream, rpcStatus } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import { tikvMethods } from '@stratakv/proto'
 import { expect, it } from 'vitest'
 import { Caller } from '../src/caller.ts'
 import { Gate, type GateDeps } from '../src/gate.ts'
-import type { Grant } from '../src/grants.ts'
 
 const read = (id: number): Grant => ({ role: 'read', keyspace: { name: `tenant-${id}`, id } })
 const write = (id: number): Grant => ({ ...read(id), role: 'write' })

@@ -1,3 +1,4 @@
+import { operatorSources } from '@stratakv/cluster-records'
 import type {
   Clock,
   ClusterId,
@@ -9,7 +10,7 @@ import type {
   Telemetry,
   Timestamp,
 } from '@stratakv/core'
-import { ClosedError, operatorSources } from '@stratakv/core'
+import { ClosedError } from '@stratakv/core'
 import { checkArgument, copyOptions, is, type Shape, withDefaults } from '@stratakv/core/internal'
 import { APIVersion } from '@stratakv/proto/kvrpcpb'
 import { type BatchTransportOptions, batchTransport, defaultBatchTransportOptions } from './batch-transport.ts'

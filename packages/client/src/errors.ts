@@ -1,5 +1,6 @@
+import { parseRejection } from '@stratakv/cluster-records'
 import { type RegionId, type RpcStatusError, StrataError } from '@stratakv/core'
-import { errorMessage, isError, parseRejection, toHex } from '@stratakv/core/internal'
+import { errorMessage, isError, toHex } from '@stratakv/core/internal'
 import type { BackoffKind } from './backoff-config.ts'
 
 export { InvalidArgumentError } from '@stratakv/core'

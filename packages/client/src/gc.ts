@@ -1,3 +1,4 @@
+import { builtInGcCaller, externalGcRecord, hasTidbSchema, isTidbRegistered } from '@stratakv/cluster-records'
 import {
   type Clock,
   ClosedError,
@@ -8,7 +9,7 @@ import {
   sleep,
   type Timestamp,
 } from '@stratakv/core'
-import { builtInGcCaller, externalGcMarkerKey, is, tidbGcMarker, tidbServersPrefix } from '@stratakv/core/internal'
+import { is } from '@stratakv/core/internal'
 import { CallAbortedError, ClientError } from './errors.ts'
 import type { TxnClient } from './txn/txn-client.ts'
 import type { TxnCallOptions } from './txn/txn-env.ts'
@@ -42,8 +43,6 @@ export interface GcDeps {
   isClosed(): boolean
 }
 
-/** TiDB writes this record at its first start, and never deletes it. */
-const tidbSchemaVersionKey = '/tidb/ddl/global_schema_version'
 /** How long client-go trusts a safe point that it cannot refresh (`GcSafePointCacheInterval`). */
 const clientNoticeMs = 100_000
 const abortPollMs = 100
@@ -83,9 +82,8 @@ export async function advanceGcSafePoint(
 async function gcCallerFor(records: ClusterRecords | undefined): Promise<string | undefined> {
   if (records === undefined)
     throw new GcNotAllowedError('cannot find out whether TiDB manages GC: use a client that is connected over gRPC')
-  const [marker] = await records.read(externalGcMarkerKey)
-  const ofTidb = [...(await records.read(tidbServersPrefix)), ...(await records.read(tidbSchemaVersionKey))]
-  if (ofTidb.length > 0 || marker?.text === tidbGcMarker)
+  const marker = await externalGcRecord.read(records)
+  if (marker === 'tidb' || (await isTidbRegistered(records)) || (await hasTidbSchema(records)))
     throw new GcNotAllowedError('TiDB manages the GC safe point of this cluster: set tidb_gc_life_time instead')
   return marker === undefined ? builtInGcCaller : undefined
 }

@@ -115,17 +115,6 @@ export type {
   StoreStats,
 } from './placement-driver.ts'
 export {
-  accessModeRecord,
-  accessRecordsPrefix,
-  apiVersionRecord,
-  builtInGcServiceId,
-  grantsPrefix,
-  keyspaceLimitKeys,
-  operatorSources,
-  tenantFeedHeader,
-  tenantServicePrefix,
-} from './placement-driver.ts'
-export {
   type RaftLogChange,
   RaftLogCorruptionError,
   type RaftLogEngine,

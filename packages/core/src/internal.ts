@@ -4,7 +4,6 @@ export { apiVersionNotMatchedError, malformedRawDataError, ttlNotEnabledError } 
 export { type Check, checkArgument, checkBytes, is, type Shape, type Violation, withDefaults } from './arguments.ts'
 export { assert, checksInvariants, unreachable } from './assert.ts'
 export { type AsyncContext, captureContext, inBackground } from './async-context.ts'
-export { type BackupFollower, parseBackupFollower } from './backup-follower.ts'
 export { BatchIterator, type IteratorSource, type ScanRequest } from './batch-iterator.ts'
 export { ByteQuota } from './byte-quota.ts'
 export { enableCompileCache } from './compile-cache.ts'
@@ -23,21 +22,7 @@ export { checkEngineRange, createCorruptionError, engineWriteOptionsCheck, keyCh
 export { loggerCheck, logLevels, withComponent } from './logger.ts'
 export { withCatch, withFinally } from './maybe-promise.ts'
 export { getNewestVersion, seekNewestVersion } from './newest-version.ts'
-export {
-  backupFollowersPrefix,
-  backupMarksPrefix,
-  backupSource,
-  builtInGcCaller,
-  externalGcMarkerKey,
-  keyspaceDeletionsPrefix,
-  rangeDeletionSource,
-  rangeDeletionsPrefix,
-  removedStoresPrefix,
-  restoresPrefix,
-  scatterRetryLimit,
-  tidbGcMarker,
-  tidbServersPrefix,
-} from './placement-driver.ts'
+export { scatterRetryLimit } from './placement-driver.ts'
 export {
   raftLogBatchTooLargeError,
   raftLogChangeCheck,
@@ -49,11 +34,9 @@ export {
 } from './raft-log-engine.ts'
 export type { RawWritesInFlight } from './raw-writes-in-flight.ts'
 export { formatEpoch, formsQuorum, regionCheck } from './region.ts'
-export { formatRejection, parseRejection } from './rejection.ts'
 export type { ReplicaReadGuard } from './replica-read.ts'
 export { exceededLimit, limitReporter, overLimit } from './request-limit.ts'
 export { awaitPromise } from './steps.ts'
-export { drainLabelKey, parseStoreDrain, type StoreDrain } from './store-drain.ts'
 export { embeddedClock } from './system-clock.ts'
 export { nextIteration, queueMicrotask, setImmediate } from './timers.ts'
 export { logicalBits, logicalCount } from './timestamp.ts'

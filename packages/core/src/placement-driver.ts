@@ -187,59 +187,6 @@ export interface RegionWithLeader {
   readonly leader: Peer | undefined
 }
 
-/** The `RequestHeader.caller_component` value with which the built-in GC coordinator identifies itself to PD. */
-export const builtInGcCaller = 'stratakv-gc'
-/**
- * Name of the cluster record that exists while an external application, rather than the built-in GC, manages the GC
- * safe point.
- */
-export const externalGcMarkerKey = '/stratakv/gc/external'
-/** The text of the record {@link externalGcMarkerKey} if that application is TiDB. */
-export const tidbGcMarker = 'tidb'
-/** Prefix of the cluster records in which TiDB servers register. The server's ID follows it. */
-export const tidbServersPrefix = '/tidb/server/info/'
-/** The service whose safe point keeps TiDB's GC from deleting what built-in GC would keep. */
-export const builtInGcServiceId = 'stratakv-gc'
-/** Prefix of the cluster records in which the stores log their range deletions. The store's ID follows it. */
-export const rangeDeletionsPrefix = '/stratakv/range-deletions/'
-/** Prefix of the cluster records with the timestamps of each backup's newest checkpoints. The backup's ID follows it. */
-export const backupMarksPrefix = '/stratakv/backups/'
-/** Prefix of the cluster records with the checkpoint of a followed backup. A description of its keys follows it. */
-export const backupFollowersPrefix = '/stratakv/backup-followers/'
-/** Prefix of the cluster records of unfinished restores. Each begins with the restored timestamp and a space. */
-export const restoresPrefix = '/stratakv/restores/'
-/** Prefix of the cluster records that exist while a keyspace is being deleted. Its ID follows it. */
-export const keyspaceDeletionsPrefix = '/stratakv/keyspace-deletions/'
-/** The `request_source` of backups and restores. */
-export const backupSource = 'stratakv-backup'
-/** The `request_source` with which a store deletes the keys of a range one by one. */
-export const rangeDeletionSource = 'stratakv-range-deletion'
-/** The request sources to which the state and the limits of a keyspace do not apply. Access control denies them to tenants. */
-export const operatorSources: readonly string[] = [backupSource, rangeDeletionSource]
-/**
- * The header that marks the change feed of a tenant, which ends when its keyspace is disabled. Feeds of the whole cluster
- * must not. Access control sets it for every tenant.
- */
-export const tenantFeedHeader = 'stratakv-tenant-feed'
-/** The entries in the config of a keyspace that limit it. Each is a positive integer. The rates apply to each store. */
-export const keyspaceLimitKeys = {
-  sizeBytes: 'stratakv.size-quota',
-  readBytesPerSecond: 'stratakv.read-limit',
-  writeBytesPerSecond: 'stratakv.write-limit',
-} as const
-/** Prefix of the service safe points of tenants. The identity, a slash and the tenant's own ID follow it. */
-export const tenantServicePrefix = 'tenants/'
-/** Prefix of the cluster records in which PD notes when it removed a store. The store's ID follows it. */
-export const removedStoresPrefix = '/stratakv/removed-stores/'
-/** The cluster record with the API version, written by the most recently started store. */
-export const apiVersionRecord = 'stratakv/api-version'
-/** Prefix of the cluster records of access control. */
-export const accessRecordsPrefix = '/stratakv/access/'
-/** The cluster record that exists once a cluster has access control. It is enforced unless the text is `audit`. */
-export const accessModeRecord = '/stratakv/access/mode'
-/** Prefix of the cluster records with the grants of each identity, which follows it. */
-export const grantsPrefix = '/stratakv/access/grants/'
-
 /** How often `splitAndScatterRegions` retries a region that cannot be scattered yet. That takes half the timeout of a PD call. */
 export const scatterRetryLimit = 4
 

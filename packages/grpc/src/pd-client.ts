@@ -8,6 +8,7 @@
  * pd.close()
  */
 
+import { txnSafePointRecord } from '@stratakv/cluster-records'
 import {
   type BootstrapOutcome,
   type Clock,
@@ -134,8 +135,6 @@ const maxIdCount = 2 ** 32 - 1
 const maxSplitCount = 2 ** 32 - 1
 /** PD 6.1 allocates one ID per call. `allocateIds` fails if this many calls do not yield enough consecutive IDs. */
 const maxSingleIdCalls = 10_000
-/** Key in PD's etcd under which TiDB and TiKV clients keep the transaction safe point, as a decimal string. */
-const savedSafePointKey = '/tidb/store/gcworker/saved_safe_point'
 /** Time to live that means "never expires" in the protocol. */
 const infiniteTtl = 2n ** 63n - 1n
 
@@ -374,10 +373,10 @@ export class PdClient implements PlacementDriver {
     // Use the etcd key, which every version of PD and its clients supports. The dedicated RPC exists only in recent PD
     // versions.
     for (;;) {
-      const record = (await this.records.read(savedSafePointKey)).find(({ name }) => name === savedSafePointKey)
-      const current = record !== undefined && /^\d{1,20}$/.test(record.text) ? BigInt(record.text) : 0n
+      const record = await txnSafePointRecord.readRaw(this.records)
+      const current = (record && txnSafePointRecord.tryDecode(record.text)) ?? 0n
       if (current >= target) return current
-      if (await this.records.replace(savedSafePointKey, record?.revision ?? 0, target.toString())) return target
+      if (await txnSafePointRecord.replace(this.records, record?.revision ?? 0, target)) return target
     }
   }
 

@@ -1,3 +1,4 @@
+import { tenantFeedHeader } from '@stratakv/cluster-records'
 import {
   type Clock,
   type MethodBinding,
@@ -6,7 +7,6 @@ import {
   rpcStatus,
   streaming,
   type Timer,
-  tenantFeedHeader,
 } from '@stratakv/core'
 import { changeDataMethods } from '@stratakv/proto'
 import type { ChangeDataRequest } from '@stratakv/proto/cdcpb'

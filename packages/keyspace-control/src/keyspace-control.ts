@@ -1,12 +1,5 @@
-import {
-  type Clock,
-  chain,
-  jsonResponse,
-  type MaybePromise,
-  operatorSources,
-  type RegionId,
-  ServerIsBusyError,
-} from '@stratakv/core'
+import { operatorSources } from '@stratakv/cluster-records'
+import { type Clock, chain, jsonResponse, type MaybePromise, type RegionId, ServerIsBusyError } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import {
   type CommandCall,

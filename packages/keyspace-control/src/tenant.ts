@@ -1,6 +1,7 @@
 import { fetchKeyspaceSize, type KeyspaceOwner } from '@stratakv/client/internal/pd-http'
 import { type PdHttpClient, PdHttpStatusError } from '@stratakv/client/pd-http'
-import { type Clock, type Instant, keyspaceLimitKeys, type Logger } from '@stratakv/core'
+import { keyspaceLimitKeys } from '@stratakv/cluster-records'
+import type { Clock, Instant, Logger } from '@stratakv/core'
 import { WriteRateLimiter } from '@stratakv/flow-control/internal'
 import { Share } from './fair-scheduler.ts'
 

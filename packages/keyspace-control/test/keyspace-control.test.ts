@@ -1,6 +1,7 @@
 // @module-tag slow
+
 import { randomBytes } from 'node:crypto'
-import { backupSource } from '@stratakv/core/internal'
+import { backupSource } from '@stratakv/cluster-records'
 import { keyspaceControl } from '@stratakv/keyspace-control'
 import { defaultModules, StorageNode } from '@stratakv/server'
 import { expect, it, onTestFinished } from 'vitest'

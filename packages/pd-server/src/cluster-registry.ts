@@ -1,5 +1,5 @@
+import { drainLabelKey, removedStoreRecords } from '@stratakv/cluster-records'
 import type { BootstrapOutcome, Clock, Region, StoreId, StoreLabel, StoreMeta, Timestamp } from '@stratakv/core'
-import { drainLabelKey, removedStoresPrefix } from '@stratakv/core/internal'
 import { labelValue, type PdConfig } from '@stratakv/pd-scheduler'
 import {
   countLocations,
@@ -304,7 +304,7 @@ export class ClusterRegistry {
    */
   async #recordRemovals(): Promise<void> {
     for (const { id, startTimestamp } of this.unrecordedTombstones()) {
-      const value = encodeJson({ startTimestamp, removedTs: `${await this.#deps.timestamp()}` })
+      const value = encodeText(removedStoreRecords.encode({ startTimestamp, removedTs: await this.#deps.timestamp() }))
       const success = [{ kind: 'put', key: removalKey(id), value }] as const
       await this.#deps.etcd.transactInQueue({ comparisons: [], success, failure: [] })
     }
@@ -317,7 +317,7 @@ export class ClusterRegistry {
 }
 
 function removalKey(id: StoreId): Uint8Array {
-  return encodeText(`${removedStoresPrefix}${id}`)
+  return encodeText(removedStoreRecords.of(id).name)
 }
 
 function getStoreSettings({ weights, limits, isDestroyed }: StoreRecord): StoreSettings {

@@ -1,12 +1,12 @@
 import {
+  builtInGcCaller,
   builtInGcServiceId,
-  composeTimestamp,
-  emptyBytes,
-  physicalMs,
-  type Timestamp,
+  externalGcRecord,
   tenantServicePrefix,
-} from '@stratakv/core'
-import { builtInGcCaller, externalGcMarkerKey, overLimit, tidbGcMarker } from '@stratakv/core/internal'
+  txnSafePointRecord,
+} from '@stratakv/cluster-records'
+import { composeTimestamp, emptyBytes, physicalMs, type Timestamp } from '@stratakv/core'
+import { overLimit } from '@stratakv/core/internal'
 import { invalidSafePointError, invalidServiceError, pdLimitError, tidbRegisteredError } from './errors.ts'
 import type { EtcdKv } from './etcd-kv.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'
@@ -64,8 +64,8 @@ export const neverExpires = 2n ** 63n - 1n
 /** The service whose safe point always exists and never expires. */
 export const gcWorkerServiceId = 'gc_worker'
 /** Key in etcd under which TiDB and TiKV clients look up the transaction safe point, as a decimal string. */
-export const savedSafePointKey: Uint8Array = encodeText('/tidb/store/gcworker/saved_safe_point')
-const externalGcKey = encodeText(externalGcMarkerKey)
+export const savedSafePointKey: Uint8Array = encodeText(txnSafePointRecord.name)
+const externalGcKey = encodeText(externalGcRecord.name)
 /** How far a safe point may be ahead of PD's clock. Applications may derive a safe point from their own clock. */
 const maxClockSkewMs = 3000
 /** Maximum number of service safe points and barriers combined. */
@@ -116,9 +116,8 @@ export class GcSafePoints {
   /** The transaction safe point, or 0 if it has never been set. */
   get txnSafePoint(): Timestamp {
     const bytes = this.#deps.etcd.get(savedSafePointKey)
-    const text = bytes === undefined ? '' : new TextDecoder().decode(bytes)
     // Any client may write this key. A value that is not a number counts as 0.
-    return /^\d{1,20}$/.test(text) ? BigInt(text) : 0n
+    return bytes === undefined ? 0n : (txnSafePointRecord.tryDecode(new TextDecoder().decode(bytes)) ?? 0n)
   }
 
   /** True once an external application has set the GC safe point. Built-in GC can then no longer advance it. */
@@ -128,7 +127,8 @@ export class GcSafePoints {
 
   /** True from the first registration of a TiDB server until built-in GC is resumed. It implies `isExternal`. */
   get isManagedByTidb(): boolean {
-    return new TextDecoder().decode(this.#deps.etcd.get(externalGcKey)) === tidbGcMarker
+    const bytes = this.#deps.etcd.get(externalGcKey)
+    return bytes !== undefined && externalGcRecord.tryDecode(new TextDecoder().decode(bytes)) === 'tidb'
   }
 
   /**
@@ -155,7 +155,7 @@ export class GcSafePoints {
       const safePoint = staged.get(gcWorkerServiceId)?.safePoint ?? 0n
       staged.set(builtInGcServiceId, { serviceId: builtInGcServiceId, safePoint, expiresAt: now + handoverSeconds })
       await this.#saveServiceSafePoints(staged)
-      const put = { kind: 'put', key: externalGcKey, value: encodeText(tidbGcMarker) } as const
+      const put = { kind: 'put', key: externalGcKey, value: encodeText(externalGcRecord.encode('tidb')) } as const
       await this.#deps.etcd.transactInQueue({ comparisons: [], success: [put], failure: [] })
     })
   }
@@ -284,7 +284,11 @@ export class GcSafePoints {
       // Such a barrier must not move the transaction safe point backward.
       if (newTxnSafePoint < oldTxnSafePoint) newTxnSafePoint = oldTxnSafePoint
       if (newTxnSafePoint > oldTxnSafePoint) {
-        const put = { kind: 'put', key: savedSafePointKey, value: encodeDecimal(newTxnSafePoint) } as const
+        const put = {
+          kind: 'put',
+          key: savedSafePointKey,
+          value: encodeText(txnSafePointRecord.encode(newTxnSafePoint)),
+        } as const
         await this.#deps.etcd.transactInQueue({ comparisons: [], success: [put], failure: [] })
       }
       return { oldTxnSafePoint, newTxnSafePoint, blocker }
@@ -364,7 +368,7 @@ export class GcSafePoints {
   async #saveExternal(isExternal: boolean): Promise<void> {
     if (isExternal === this.isExternal) return
     const change = isExternal
-      ? ({ kind: 'put', key: externalGcKey, value: encodeText('true') } as const)
+      ? ({ kind: 'put', key: externalGcKey, value: encodeText(externalGcRecord.encode('application')) } as const)
       : ({ kind: 'delete', range: { key: externalGcKey, rangeEnd: emptyBytes } } as const)
     await this.#deps.etcd.transactInQueue({ comparisons: [], success: [change], failure: [] })
   }

@@ -1,4 +1,5 @@
-import { type Clock, keyspaceLimitKeys } from '@stratakv/core'
+import { keyspaceLimitKeys } from '@stratakv/cluster-records'
+import type { Clock } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { isExactObject } from './argument-checks.ts'
 import { pdLimitError } from './errors.ts'

@@ -1,3 +1,4 @@
+import { rangeDeletionRecords } from '@stratakv/cluster-records'
 import {
   type ClusterId,
   compareBytes,
@@ -7,7 +8,7 @@ import {
   type Region,
   type StoreId,
 } from '@stratakv/core'
-import { rangeDeletionsPrefix, toHex } from '@stratakv/core/internal'
+import { toHex } from '@stratakv/core/internal'
 import { regionLabelRuleJson } from '@stratakv/pd-scheduler/internal'
 import { createMemberId } from './cluster.ts'
 import { createDurableDirectory } from './durable-directory.ts'
@@ -116,7 +117,7 @@ export interface RebuiltMetadata {
 export function rebuildMetadata(rebuild: MetadataRebuild, random: Random): RebuiltMetadata {
   const { clusterId, idFloor, timestampFloorMs } = rebuild
   // A survivor may lack the last range deletions. Without these records, backups know that their history is incomplete.
-  const dropped = ['group/', metadataKeys.etcd(toHex(new TextEncoder().encode(rangeDeletionsPrefix)))]
+  const dropped = ['group/', metadataKeys.etcd(toHex(new TextEncoder().encode(rangeDeletionRecords.prefix)))]
   const state = new Map([...rebuild.entries].filter(([key]) => !dropped.some((prefix) => key.startsWith(prefix))))
   const values = new PersistedValues(entrySource('the surviving PD metadata', state))
   state.set(metadataKeys.clusterId, encodeDecimal(clusterId))

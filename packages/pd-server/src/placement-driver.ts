@@ -1,3 +1,4 @@
+import { parseStoreDrain } from '@stratakv/cluster-records'
 import {
   type BootstrapOutcome,
   type Clock,
@@ -27,7 +28,7 @@ import {
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
-import { checkArgument, is, parseStoreDrain, scatterRetryLimit } from '@stratakv/core/internal'
+import { checkArgument, is, scatterRetryLimit } from '@stratakv/core/internal'
 import type {
   PdConfig,
   RegionBuckets,

@@ -1,16 +1,7 @@
+import { decodeTidbServer, type TidbServer, tidbServersPrefix } from '@stratakv/cluster-records'
 import { compareBytes } from '@stratakv/core'
-import { tidbServersPrefix } from '@stratakv/core/internal'
 import type { EtcdKv } from './etcd-kv.ts'
 import { encodeText } from './persisted-values.ts'
-
-/** A TiDB server that has registered in etcd. */
-export interface TidbServer {
-  readonly id: string
-  /** The address of its SQL port, or `unknown`. */
-  readonly address: string
-  /** Such as `v6.1.0`, or `unknown`. */
-  readonly version: string
-}
 
 /** The only TiDB version that StrataKV is tested with. */
 export const testedTidbVersion = 'v6.1.0'
@@ -24,7 +15,9 @@ const decoder = new TextDecoder()
  * down, or ten minutes after it was killed.
  */
 export function tidbServers(etcd: EtcdKv): TidbServer[] {
-  return etcd.range(registrations, 0).entries.map(({ key, value }) => parseRegistration(key, value))
+  return etcd
+    .range(registrations, 0)
+    .entries.map(({ key, value }) => decodeTidbServer({ name: decoder.decode(key), text: decoder.decode(value) }))
 }
 
 /** Calls `listener`, which must not throw, for each TiDB server that is registered now or registers later. */
@@ -43,24 +36,4 @@ export function watchTidbServers(etcd: EtcdKv, listener: (server: TidbServer) =>
 
 function isRegistration(key: Uint8Array): boolean {
   return compareBytes(key, registrations.key) >= 0 && compareBytes(key, registrations.rangeEnd) < 0
-}
-
-/** Any client may write these keys, so the value can be anything. */
-function parseRegistration(key: Uint8Array, value: Uint8Array): TidbServer {
-  const id = decoder.decode(key).slice(tidbServersPrefix.length)
-  const { version, ip, listening_port: port } = parseObject(decoder.decode(value))
-  return {
-    id,
-    address: typeof ip === 'string' && typeof port === 'number' ? `${ip}:${port}` : 'unknown',
-    // TiDB reports the MySQL version that it imitates, followed by its own: `5.7.25-TiDB-v6.1.0`.
-    version: typeof version === 'string' ? version.replace(/^.*?-TiDB-/, '') : 'unknown',
-  }
-}
-
-function parseObject(text: string): Readonly<Record<string, unknown>> {
-  try {
-    return JSON.parse(text) ?? {}
-  } catch {
-    return {}
-  }
 }

@@ -1,4 +1,4 @@
-import { builtInGcCaller, externalGcMarkerKey } from '@stratakv/core/internal'
+import { builtInGcCaller, externalGcRecord } from '@stratakv/cluster-records'
 import { flushPromises } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { findClusterProblems } from '../src/cluster-problems.ts'
@@ -27,7 +27,7 @@ it('built-in GC does not delete history after a restart of PD while TiDB is stop
 it('a new PD leader completes the handover to TiDB that its predecessor did not save', async () => {
   const sample = await sampleDriver()
   await register(sample.pd, 1)
-  await write(sample.pd, externalGcMarkerKey, undefined)
+  await write(sample.pd, externalGcRecord.name, undefined)
   await sample.reopen()
   expect(await sample.pd.updateGcSafePoint(5n, builtInGcCaller)).toBe(0n)
   await sample.pd.close()

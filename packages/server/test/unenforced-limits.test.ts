@@ -1,5 +1,6 @@
 // @module-tag slow
-import { keyspaceLimitKeys, silentLogger } from '@stratakv/core'
+import { keyspaceLimitKeys } from '@stratakv/cluster-records'
+import { silentLogger } from '@stratakv/core'
 import { defineModule, StorageNode } from '@stratakv/server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { expect, it, vi } from 'vitest'

@@ -1,5 +1,5 @@
+import { builtInGcCaller, builtInGcServiceId, externalGcRecord, isTidbRegistered } from '@stratakv/cluster-records'
 import {
-  builtInGcServiceId,
   type Clock,
   type ClusterRecords,
   type Counter,
@@ -14,7 +14,6 @@ import {
   type Timer,
   type Timestamp,
 } from '@stratakv/core'
-import { builtInGcCaller, externalGcMarkerKey, tidbGcMarker, tidbServersPrefix } from '@stratakv/core/internal'
 
 /** Result of resolving the locks up to a timestamp. */
 export interface ResolvedLocks {
@@ -218,9 +217,8 @@ export class GcCoordinator {
     const { records } = this.#deps
     if (records === undefined) return 'built-in'
     // The registrations come first, because PD writes the marker after a registration. Upstream PD writes none.
-    if ((await records.read(tidbServersPrefix)).length > 0) return 'tidb'
-    const [marker] = await records.read(externalGcMarkerKey)
-    return marker === undefined ? 'built-in' : marker.text === tidbGcMarker ? 'tidb' : 'application'
+    if (await isTidbRegistered(records)) return 'tidb'
+    return (await externalGcRecord.read(records)) ?? 'built-in'
   }
 
   /**

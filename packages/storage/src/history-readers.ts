@@ -1,11 +1,5 @@
-import {
-  builtInGcServiceId,
-  type ClusterRecords,
-  type KeyRange,
-  type PlacementDriver,
-  ServerIsBusyError,
-} from '@stratakv/core'
-import { backupMarksPrefix } from '@stratakv/core/internal'
+import { backupMarkRecords, builtInGcServiceId } from '@stratakv/cluster-records'
+import { type ClusterRecords, type KeyRange, type PlacementDriver, ServerIsBusyError } from '@stratakv/core'
 import type { GuardedDeletion } from './range-deletes.ts'
 
 /** Where a store finds those who may still read the old versions of a range. */
@@ -23,7 +17,7 @@ const garbageCollectors = ['gc_worker', builtInGcServiceId]
 
 /**
  * True if a watch, a backup or another service may need the versions that `deletion` would destroy.
- * @throws ServerIsBusyError if PD cannot tell
+ * @throws ServerIsBusyError if PD is unavailable, or the record of a backup is malformed
  */
 export async function isHistoryNeeded(readers: HistoryReaders, deletion: GuardedDeletion): Promise<boolean> {
   // Every store gets its own UnsafeDestroyRange, and all must decide alike.
@@ -39,8 +33,8 @@ export async function isHistoryNeeded(readers: HistoryReaders, deletion: Guarded
 
 /** True if a backup has a checkpoint that GC has not passed, so that it can be continued. */
 async function hasBackup({ records, placementDriver }: HistoryReaders): Promise<boolean> {
-  const marks = (await records.read(backupMarksPrefix)).flatMap(({ text }) => text.match(/\d{1,20}/g) ?? [])
+  const marks = [...(await backupMarkRecords.readAll(records)).values()].flatMap(({ checkpoints }) => checkpoints)
   if (marks.length === 0) return false
   const safePoint = await placementDriver.gcSafePoint()
-  return marks.some((mark) => BigInt(mark) >= safePoint)
+  return marks.some((mark) => mark >= safePoint)
 }

@@ -86,14 +86,9 @@ export type { MaxTs, MaxTsDeps } from './max-ts.ts'
 export { RangeDeletionGuard } from './range-deletion-guard.ts'
 export {
   destroyedRangeReader,
-  type RangeDeletion,
   RangeDeletionLog,
   type RangeDeletionLogDeps,
-  type RemovedStore,
-  readRangeDeletions,
-  readRemovedStores,
   type StartingStore,
-  type StoreRangeDeletions,
 } from './range-deletion-log.ts'
 export { RawStore, type RawStoreDeps, type RawStoreOptions } from './raw.ts'
 export type {
@@ -139,7 +134,6 @@ export {
 export { StorageError } from './storage-error.ts'
 export {
   advanceGenerationMethod,
-  readRollbacks,
   StoreGeneration,
   type StoreGenerationDeps,
 } from './store-generation.ts'

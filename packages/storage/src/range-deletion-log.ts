@@ -1,4 +1,10 @@
 import {
+  type RangeDeletion,
+  rangeDeletionRecords,
+  removedStoreRecords,
+  type StoreRangeDeletions,
+} from '@stratakv/cluster-records'
+import {
   type Clock,
   type ClusterRecords,
   compareBytes,
@@ -12,7 +18,6 @@ import {
   type Timestamp,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
-import { fromHex, rangeDeletionsPrefix, removedStoresPrefix, toHex } from '@stratakv/core/internal'
 import { StorageError } from './storage-error.ts'
 
 /*
@@ -20,44 +25,12 @@ import { StorageError } from './storage-error.ts'
  * happened. Each store therefore keeps a write-ahead log of its range deletions in PD, where backups and change feeds look for them.
  * `packages/admin/FORMAT.md` describes the record.
  */
-const recordFormat = 1
 /** Maximum number of deletions in a record. Beyond it, neighbors are merged into a range that covers both. */
 const maxDeletionCount = 64
 /** Longer keys are truncated, in the direction that widens the range. */
 const maxKeyBytes = 128
 /** Time between the attempts to record the end of a deletion while PD is unavailable. */
 const retryIntervalMs = 1000
-
-/** Keys in this range of user keys, which include their keyspace prefix, may have been deleted. */
-export interface RangeDeletion extends KeyRange {
-  /** The deletion took effect before this timestamp. It is `maxTimestamp` while the deletion may still take effect. */
-  readonly beforeTs: Timestamp
-}
-
-/** The range deletions of one store. */
-export interface StoreRangeDeletions {
-  /** Start of the last process that recorded its deletions, in Unix seconds, as in `StoreMeta.startTimestamp`. */
-  readonly startTimestamp: number
-  /** Deletions before this timestamp may be missing. */
-  readonly sinceTs: Timestamp
-  readonly deletions: readonly RangeDeletion[]
-}
-
-/** What PD keeps of a store that it has removed. */
-export interface RemovedStore {
-  /** The last `StoreMeta.startTimestamp` that the store registered. */
-  readonly startTimestamp: number
-  /** The store had no replicas at this timestamp, so all its deletions took effect before it. */
-  readonly removedTs: Timestamp
-}
-
-export function rangeDeletionRecordError(name: string, options?: ErrorOptions): StorageError {
-  return new StorageError(
-    'STORAGE_RANGE_DELETION_RECORD',
-    `cannot parse the record ${name} in PD: it is corrupt, or from a newer version`,
-    options,
-  )
-}
 
 export interface RangeDeletionLogDeps {
   readonly clock: Clock
@@ -74,22 +47,6 @@ export interface StartingStore {
   readonly isEmpty: boolean
 }
 
-/** Reads the range deletions of all stores that record them. @throws STORAGE_RANGE_DELETION_RECORD, or an error of PD */
-export async function readRangeDeletions(records: ClusterRecords): Promise<Map<StoreId, StoreRangeDeletions>> {
-  const found = await records.read(rangeDeletionsPrefix)
-  return new Map(
-    found.map(({ name, text }) => [Number(name.slice(rangeDeletionsPrefix.length)), decodeRecord(name, text)]),
-  )
-}
-
-/** Reads the stores that PD has removed, also if their tombstones are gone. @throws STORAGE_RANGE_DELETION_RECORD, or an error of PD */
-export async function readRemovedStores(records: ClusterRecords): Promise<Map<StoreId, RemovedStore>> {
-  const found = await records.read(removedStoresPrefix)
-  return new Map(
-    found.map(({ name, text }) => [Number(name.slice(removedStoresPrefix.length)), decodeRemoval(name, text)]),
-  )
-}
-
 /**
  * Creates a function that resolves to a timestamp after all recorded deletions in a range of user keys, or to 0. Each call
  * uses a read that begins after it, which concurrent calls share.
@@ -97,8 +54,10 @@ export async function readRemovedStores(records: ClusterRecords): Promise<Map<St
 export function destroyedRangeReader(records: ClusterRecords): (range: KeyRange) => Promise<Timestamp> {
   const read = async () => {
     nextRead = undefined
-    const recorded = [...(await readRangeDeletions(records))].filter(([, { deletions }]) => deletions.length > 0)
-    const removed = recorded.length === 0 ? undefined : await readRemovedStores(records)
+    const recorded = [...(await rangeDeletionRecords.readAll(records))].filter(
+      ([, { deletions }]) => deletions.length > 0,
+    )
+    const removed = recorded.length === 0 ? undefined : await removedStoreRecords.readAll(records)
     return recorded.flatMap(([storeId, { deletions }]) => {
       const limit = removed!.get(storeId)?.removedTs ?? maxTimestamp
       return deletions.map((each) => (each.beforeTs > limit ? { ...each, beforeTs: limit } : each))
@@ -120,7 +79,7 @@ export function destroyedRangeReader(records: ClusterRecords): (range: KeyRange)
 /** Records the range deletions of one store in PD. */
 export class RangeDeletionLog {
   readonly #deps: RangeDeletionLogDeps
-  readonly #name: string
+  readonly #storeId: StoreId
   /** The deletions without an end time. */
   readonly #running = new Set<RangeDeletion>()
   /** Those of `#running` that have ended, and wait for a timestamp. */
@@ -132,9 +91,9 @@ export class RangeDeletionLog {
   /** The save that has not started yet. It includes all changes so far, so callers share it. */
   #nextSave: Promise<void> | undefined
 
-  private constructor(deps: RangeDeletionLogDeps, name: string, record: StoreRangeDeletions) {
+  private constructor(deps: RangeDeletionLogDeps, storeId: StoreId, record: StoreRangeDeletions) {
     this.#deps = deps
-    this.#name = name
+    this.#storeId = storeId
     this.#record = record
   }
 
@@ -149,14 +108,9 @@ export class RangeDeletionLog {
    */
   static async open(deps: RangeDeletionLogDeps, store: StartingStore): Promise<RangeDeletionLog> {
     const { records, placementDriver } = deps
-    const name = `${rangeDeletionsPrefix}${store.storeId}`
-    const text = (await records.read(name)).find((record) => record.name === name)?.text
-    let previous: StoreRangeDeletions | undefined
-    try {
-      if (text !== undefined) previous = decodeRecord(name, text)
-    } catch {
-      // The record starts over. Its new `sinceTs` tells backups that earlier deletions are unknown.
-    }
+    const stored = await rangeDeletionRecords.of(store.storeId).readRaw(records)
+    // A malformed record starts over. Its new `sinceTs` tells backups that earlier deletions are unknown.
+    const previous = stored && rangeDeletionRecords.tryDecode(stored.text)
 
     const meta = (await placementDriver.isBootstrapped()) ? await placementDriver.store(store.storeId) : undefined
     const isComplete =
@@ -166,7 +120,7 @@ export class RangeDeletionLog {
 
     const deletions = previous?.deletions ?? []
     const now = isComplete && deletions.length === 0 ? 0n : await placementDriver.timestamps(1)
-    const log = new RangeDeletionLog(deps, name, {
+    const log = new RangeDeletionLog(deps, store.storeId, {
       startTimestamp: Math.max(store.startTimestamp, previous?.startTimestamp ?? 0),
       sinceTs: isComplete ? (previous?.sinceTs ?? 0n) : now,
       deletions: deletions.map((each) => (each.beforeTs > now ? { ...each, beforeTs: now } : each)),
@@ -265,11 +219,7 @@ export class RangeDeletionLog {
       this.#nextSave = undefined
       const { records } = this.#deps
       const deletions = mergeNeighbors([...this.#record.deletions, ...this.#running])
-      const text = encodeRecord({ ...this.#record, deletions })
-      for (;;) {
-        const current = (await records.read(this.#name)).find(({ name }) => name === this.#name)
-        if (current?.text === text || (await records.replace(this.#name, current?.revision ?? 0, text))) return
-      }
+      await rangeDeletionRecords.of(this.#storeId).write(records, { ...this.#record, deletions })
     })
     this.#lastSave = this.#nextSave.catch(() => {})
     return this.#nextSave
@@ -305,41 +255,4 @@ function mergeNeighbors(deletions: readonly RangeDeletion[]): readonly RangeDele
 function sharedPrefixBytes(left: Uint8Array, right: Uint8Array): number {
   const index = left.findIndex((byte, at) => byte !== right[at])
   return index < 0 ? left.length : index
-}
-
-function encodeRecord({ startTimestamp, sinceTs, deletions }: StoreRangeDeletions): string {
-  return JSON.stringify({
-    format: recordFormat,
-    startTimestamp,
-    sinceTs: `${sinceTs}`,
-    deletions: deletions.map(({ start, end, beforeTs }) => [toHex(start), toHex(end), `${beforeTs}`]),
-  })
-}
-
-function decodeRecord(name: string, text: string): StoreRangeDeletions {
-  try {
-    const { format, startTimestamp, sinceTs, deletions } = JSON.parse(text)
-    if (format !== recordFormat || !Number.isSafeInteger(startTimestamp)) throw new TypeError('unknown format')
-    return {
-      startTimestamp,
-      sinceTs: BigInt(sinceTs),
-      deletions: deletions.map(([start, end, beforeTs]: [string, string, string]) => ({
-        start: fromHex(start),
-        end: fromHex(end),
-        beforeTs: BigInt(beforeTs),
-      })),
-    }
-  } catch (cause) {
-    throw rangeDeletionRecordError(name, { cause })
-  }
-}
-
-function decodeRemoval(name: string, text: string): RemovedStore {
-  try {
-    const { startTimestamp, removedTs } = JSON.parse(text)
-    if (!Number.isFinite(startTimestamp)) throw new TypeError('unknown format')
-    return { startTimestamp, removedTs: BigInt(removedTs) }
-  } catch (cause) {
-    throw rangeDeletionRecordError(name, { cause })
-  }
 }

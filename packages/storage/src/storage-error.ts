@@ -24,6 +24,4 @@ export class StorageError extends CodedError<
   | 'STORAGE_COMMAND_CANCELLED'
   /** GC may have removed versions that a read or prewrite at this timestamp needs. `@stratakv/client` matches on the message. */
   | 'KV:Storage:BelowSafePoint'
-  /** A store's record of range deletions is corrupt, or was written by a newer version. */
-  | 'STORAGE_RANGE_DELETION_RECORD'
 > {}

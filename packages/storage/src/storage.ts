@@ -1,3 +1,4 @@
+import { backupSource } from '@stratakv/cluster-records'
 import type { RangeScan } from '@stratakv/core'
 import {
   type ApiVersion,
@@ -18,7 +19,7 @@ import {
   type WriteAdmission,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
-import { ByteQuota, backupSource, type RawWritesInFlight, type ReplicaReadGuard } from '@stratakv/core/internal'
+import { ByteQuota, type RawWritesInFlight, type ReplicaReadGuard } from '@stratakv/core/internal'
 import type { KeyHistory, LockInfo } from '@stratakv/mvcc'
 import { BatchTsoProvider, type BatchTsoProviderOptions, defaultBatchTsoProviderOptions } from './batch-tso-provider.ts'
 import type { WriteCommand } from './command.ts'

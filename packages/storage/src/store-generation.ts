@@ -1,3 +1,4 @@
+import { generationRecords, type RecordedGeneration } from '@stratakv/cluster-records'
 import {
   type ClusterRecords,
   emptyBytes,
@@ -10,19 +11,8 @@ import {
   RpcStatusError,
   rpcStatus,
   type StoreId,
-  type Timestamp,
   unary,
 } from '@stratakv/core'
-import { rangeDeletionRecordError } from './range-deletion-log.ts'
-
-/** The store's ID follows it. `packages/admin/FORMAT.md` describes the record. */
-const recordPrefix = '/stratakv/generations/'
-
-interface GenerationRecord {
-  readonly generation: number
-  /** When the store last found that its data directory had been rolled back, or 0. */
-  readonly rolledBackTs: Timestamp
-}
 
 export const emptyMessage: MessageCodec<object> = { encode: () => emptyBytes, decode: () => ({}) }
 
@@ -71,7 +61,7 @@ export class StoreGeneration {
   static async open(deps: StoreGenerationDeps): Promise<StoreGeneration> {
     const generation = new StoreGeneration(deps)
     const { local, record } = await generation.#read()
-    if (local < record.generation) await generation.advance()
+    if (record === undefined || local < record.generation) await generation.advance()
     return generation
   }
 
@@ -87,15 +77,20 @@ export class StoreGeneration {
 
   async #update(): Promise<void> {
     const { engine, key, records, placementDriver, logger, storeId } = this.#deps
-    const save = (revision: number, { generation, rolledBackTs }: GenerationRecord) =>
-      records.replace(`${recordPrefix}${storeId}`, revision, `${generation} ${rolledBackTs}`)
+    const save = (revision: number, value: RecordedGeneration) =>
+      generationRecords.of(storeId).replace(records, revision, value)
     const writeLocal = (generation: number) =>
       engine.write([{ type: 'put', cf: 'default', key, value: new TextEncoder().encode(`${generation}`) }], {
         sync: true,
       })
+
     for (;;) {
       const { local, record, revision } = await this.#read()
-      if (local >= record.generation) {
+      if (record === undefined) {
+        // The malformed record may have been the evidence of a rollback.
+        if (await save(revision, { generation: local, rolledBackTs: await placementDriver.timestamps(1) }))
+          logger.warn('the generation in PD was malformed, so no existing backup can be continued: take a full backup')
+      } else if (local >= record.generation) {
         await writeLocal(local + 1)
         if (await save(revision, { ...record, generation: local + 1 })) return
       } else if (await save(revision, { ...record, rolledBackTs: await placementDriver.timestamps(1) })) {
@@ -106,28 +101,12 @@ export class StoreGeneration {
     }
   }
 
+  /** `record` is `undefined` if it is malformed. */
   async #read() {
     const { engine, key, records, storeId } = this.#deps
-    const name = `${recordPrefix}${storeId}`
-    const found = (await records.read(name)).find((record) => record.name === name)
+    const found = await generationRecords.of(storeId).readRaw(records)
     const local = Number(new TextDecoder().decode(await engine.get('default', key)))
-    return { local, record: decodeRecord(name, found?.text ?? '0 0'), revision: found?.revision ?? 0 }
+    const record = found === undefined ? { generation: 0, rolledBackTs: 0n } : generationRecords.tryDecode(found.text)
+    return { local, record, revision: found?.revision ?? 0 }
   }
-}
-
-/**
- * Returns the timestamp at which each store last found its data directory rolled back, or 0 if it never did.
- * @throws STORAGE_RANGE_DELETION_RECORD, or an error of PD
- */
-export async function readRollbacks(records: ClusterRecords): Promise<Map<StoreId, Timestamp>> {
-  const found = await records.read(recordPrefix)
-  return new Map(
-    found.map(({ name, text }) => [Number(name.slice(recordPrefix.length)), decodeRecord(name, text).rolledBackTs]),
-  )
-}
-
-function decodeRecord(name: string, text: string): GenerationRecord {
-  const fields = /^(\d{1,15}) (\d{1,20})$/.exec(text)
-  if (fields === null) throw rangeDeletionRecordError(name)
-  return { generation: Number(fields[1]), rolledBackTs: BigInt(fields[2]!) }
 }

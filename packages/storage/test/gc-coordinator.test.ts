@@ -1,5 +1,5 @@
+import { builtInGcCaller } from '@stratakv/cluster-records'
 import { composeTimestamp, noTelemetry, type Timestamp } from '@stratakv/core'
-import { builtInGcCaller } from '@stratakv/core/internal'
 import { createMemoryDisk } from '@stratakv/memory'
 import { type EmbeddedPlacementDriver, etcdRecords, neverExpires, openPlacementDriver } from '@stratakv/pd-server'
 import { flushPromises, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'

@@ -1,3 +1,4 @@
+import { rangeDeletionRecords } from '@stratakv/cluster-records'
 import {
   compareBytes,
   composeTimestamp,
@@ -10,7 +11,7 @@ import {
 import { createMemoryClusterRecords } from '@stratakv/memory'
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { RangeDeletionLog, readRangeDeletions } from '../src/index.ts'
+import { RangeDeletionLog } from '../src/index.ts'
 
 const range = { start: Uint8Array.of(1), end: Uint8Array.of(2) }
 
@@ -43,7 +44,7 @@ function createPd() {
       register(startTimestamp)
       return log
     },
-    read: async () => (await readRangeDeletions(stored)).get(7)!,
+    read: async () => (await rangeDeletionRecords.readAll(stored)).get(7)!,
   })
 }
 

@@ -1,14 +1,7 @@
-import { formatGrants, type Grant, parseGrants, probeService, readPolicy } from '@stratakv/access-control/internal'
+import { probeService, readPolicy } from '@stratakv/access-control/internal'
 import { PdHttpClient } from '@stratakv/client/pd-http'
-import {
-  accessModeRecord,
-  type ChannelSecurityOptions,
-  grantsPrefix,
-  RpcStatusError,
-  rpcStatus,
-  systemClock,
-  systemRandom,
-} from '@stratakv/core'
+import { accessModeRecord, type Grant, grantRecords } from '@stratakv/cluster-records'
+import { type ChannelSecurityOptions, RpcStatusError, rpcStatus, systemClock, systemRandom } from '@stratakv/core'
 import { errorMessage } from '@stratakv/core/internal'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
@@ -56,9 +49,13 @@ export class AccessCluster implements AsyncDisposable {
    * @param change gets `undefined` if the identity has never had grants, and may be called several times
    */
   async update(identity: string, change: (grants: readonly Grant[] | undefined) => readonly Grant[]): Promise<void> {
-    await this.#replace(`${grantsPrefix}${identity}`, (text) =>
-      formatGrants(change(text === undefined ? undefined : (parseGrants(text) ?? []))),
-    )
+    const record = grantRecords.of(identity)
+    for (;;) {
+      const stored = await record.readRaw(this.#pd.records)
+      const grants = change(stored && (record.tryDecode(stored.text) ?? []))
+      if (record.encode(grants) === stored?.text) return
+      if (await record.replace(this.#pd.records, stored?.revision ?? 0, grants)) return
+    }
   }
 
   /** @throws STRATAKV_ACCESS for `enforce`, if a node has no access control or cannot be asked */
@@ -69,7 +66,7 @@ export class AccessCluster implements AsyncDisposable {
       const advice = 'Restart each node with security.access-control.enable = true. --force skips nodes that are down'
       throw new CommandError('STRATAKV_ACCESS', `${blocking.map(({ message }) => message).join('; ')}. ${advice}`)
     }
-    await this.#replace(accessModeRecord, () => mode)
+    await accessModeRecord.write(this.#pd.records, mode)
   }
 
   /** Invalidates the cluster token, which every administrator can read. */
@@ -117,14 +114,6 @@ export class AccessCluster implements AsyncDisposable {
       const lacksAccessControl = error instanceof RpcStatusError && error.status === rpcStatus.notFound
       const reason = lacksAccessControl ? 'runs without access control' : `has not confirmed: ${errorMessage(error)}`
       return [{ address, lacksAccessControl, message: `${address} ${reason}` }]
-    }
-  }
-
-  async #replace(name: string, change: (text: string | undefined) => string): Promise<void> {
-    for (;;) {
-      const record = (await this.#pd.records.read(name)).find((each) => each.name === name)
-      const text = change(record?.text)
-      if (text === record?.text || (await this.#pd.records.replace(name, record?.revision ?? 0, text))) return
     }
   }
 }

@@ -1,6 +1,7 @@
 import type { Role } from '@stratakv/access-control'
-import { explain, formatGrant, type Grant, isKeyspaceRole, parseGrants, roles } from '@stratakv/access-control/internal'
+import { explain, formatGrant, isKeyspaceRole, roles } from '@stratakv/access-control/internal'
 import { describeBackup } from '@stratakv/admin'
+import { type Grant, grantRecords } from '@stratakv/cluster-records'
 import { Argument, Command } from 'commander'
 import { AccessCluster } from './access-cluster.ts'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
@@ -142,7 +143,7 @@ async function revoke(cluster: AccessCluster, { keyspace }: AccessFlags, identit
   const isRevoked = (each: Grant) =>
     (role ?? each.role) === each.role && (keyspace === undefined || keyspace === each.keyspace?.name)
   const text = (await cluster.policy()).grants.get(identity) ?? ''
-  const before = parseGrants(text)
+  const before = grantRecords.tryDecode(text)
   const membership = await describeMembership(cluster, identity)
   // A mistyped name must not look like a successful revocation.
   if (before !== undefined && !before.some(isRevoked))
@@ -173,7 +174,7 @@ async function revoke(cluster: AccessCluster, { keyspace }: AccessFlags, identit
 async function list(cluster: AccessCluster, { json }: AccessFlags): Promise<void> {
   const { mode = 'off', grants: records } = await cluster.policy()
   const grants = [...records].flatMap(([identity, text]) =>
-    (parseGrants(text) ?? []).map(({ role, keyspace }) => ({ identity, role, keyspace: keyspace?.name })),
+    (grantRecords.tryDecode(text) ?? []).map(({ role, keyspace }) => ({ identity, role, keyspace: keyspace?.name })),
   )
   if (json) return print(JSON.stringify({ mode, grants }))
   const rows = grants.map(({ identity, role, keyspace = '' }) => [identity, role, keyspace])
@@ -205,7 +206,7 @@ async function restore(cluster: AccessCluster, { dryRun }: AccessFlags, location
   const planned = new Map<string, Grant[]>()
   for (const [identity, text] of backedUp) {
     checkIdentity(identity)
-    const grants = parseGrants(text)
+    const grants = grantRecords.tryDecode(text)
     if (grants === undefined)
       throw new CommandError('STRATAKV_ACCESS', `the grants of ${identity} in the backup are malformed`)
     if (known.has(identity)) {

@@ -1,8 +1,8 @@
-import { parseGrants } from '@stratakv/access-control/internal'
 import { deleteKeyspace } from '@stratakv/admin'
 import { fetchKeyspaceSize, type KeyspaceResponse, listKeyspaces } from '@stratakv/client/internal/pd-http'
 import { PdHttpClient, type PdStores } from '@stratakv/client/pd-http'
-import { KiB, keyspaceLimitKeys } from '@stratakv/core'
+import { grantRecords, keyspaceLimitKeys } from '@stratakv/cluster-records'
+import { KiB } from '@stratakv/core'
 import { Command } from 'commander'
 import { AccessCluster } from './access-cluster.ts'
 import { defaultPdAddress, parseEndpoints, parseSizeFlag } from './backup-flags.ts'
@@ -220,7 +220,7 @@ async function runDelete(name: string, flags: KeyspaceFlags & ConfirmationFlags)
   await using access = new AccessCluster(cluster.endpoints, cluster.security)
   const findGrantees = async () =>
     [...(await access.policy()).grants].flatMap(([identity, text]) =>
-      parseGrants(text)?.some(({ keyspace }) => keyspace?.id === id) ? [identity] : [],
+      grantRecords.tryDecode(text)?.some(({ keyspace }) => keyspace?.id === id) ? [identity] : [],
     )
   const plan = {
     changes: [

@@ -1,5 +1,6 @@
+import { parseRejection } from '@stratakv/cluster-records'
 import { emptyBytes, type MethodDefinition, RegionError, RpcStatusError, rpcStatus } from '@stratakv/core'
-import { parseRejection, withCatch } from '@stratakv/core/internal'
+import { withCatch } from '@stratakv/core/internal'
 import { tikvMethods } from '@stratakv/proto'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { KeyError, KvPair } from '@stratakv/proto/kvrpcpb'

@@ -1,6 +1,7 @@
+import type { Role } from '@stratakv/cluster-records'
 import { type CustomCommand, InvalidArgumentError } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
-import { roles as knownRoles, type Role } from '../grants.ts'
+import { roles as knownRoles } from '../grants.ts'
 import { customCommandRule, moduleCommands } from './command-rules.ts'
 import { findMethodRule } from './method-rules.ts'
 import type { Rule } from './rule.ts'

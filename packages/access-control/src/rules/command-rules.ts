@@ -1,9 +1,10 @@
-import { emptyBytes, type MethodDefinition, operatorSources } from '@stratakv/core'
+import { operatorSources, type Role } from '@stratakv/cluster-records'
+import { emptyBytes, type MethodDefinition } from '@stratakv/core'
 import { regionToMessage, tikvMethods as tikv } from '@stratakv/proto'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { APIVersion, type Context, type RawCoprocessorRequest, ResolveLockResponse } from '@stratakv/proto/kvrpcpb'
 import { type Caller, type Level, level } from '../caller.ts'
-import { isKeyspaceRole, type Role } from '../grants.ts'
+import { isKeyspaceRole } from '../grants.ts'
 import {
   commonOwner,
   noKeys,

@@ -1,4 +1,10 @@
-import { accessRecordsPrefix } from '@stratakv/core'
+import {
+  accessRecordsPrefix,
+  backupFollowerRecords,
+  backupMarkRecords,
+  ownRecordPrefixes,
+  txnSafePointRecord,
+} from '@stratakv/cluster-records'
 import { etcdClusterMethods, etcdLeaseMethods, etcdWatchMethods, etcdKvMethods as kv } from '@stratakv/proto'
 import type { RequestOp, TxnRequest } from '@stratakv/proto/etcdserverpb'
 import type { Caller } from '../caller.ts'
@@ -45,16 +51,17 @@ const overlaps = ({ start, end }: Access, prefix: string) => start < endOf(prefi
 const isWithin = ({ start, end }: Access, prefix: string) => start >= prefix && start < end && end <= endOf(prefix)
 
 /** Clients poll this key, and ours reads it as a prefix. */
-const safePointKey = '/tidb/store/gcworker/saved_safe_point'
-/** The second has the cluster token, which is as good as the role `admin` on the HTTP ports. */
-const ownPrefixes = ['/stratakv/', 'stratakv/']
+const safePointKey = txnSafePointRecord.name
+/** This excludes the cluster token, which is as good as the role `admin` on the HTTP ports. */
+const readByBackups = ['/stratakv/']
+const writtenByBackups = [backupMarkRecords.prefix, backupFollowerRecords.prefix]
 
 function isAllowed(access: Access, caller: Caller): boolean {
   const isRead = access.change === undefined
   if (isRead && access.start === safePointKey && access.end <= endOf(safePointKey)) return true
-  const backupPrefixes = isRead ? ['/stratakv/'] : ['/stratakv/backups/', '/stratakv/backup-followers/']
+  const backupPrefixes = isRead ? readByBackups : writtenByBackups
   if (caller.has('backup') && backupPrefixes.some((prefix) => isWithin(access, prefix))) return true
-  return caller.has('tidb') && !ownPrefixes.some((prefix) => overlaps(access, prefix))
+  return caller.has('tidb') && !ownRecordPrefixes.some((prefix) => overlaps(access, prefix))
 }
 
 function keyRule<Req>(roles: Rule['roles'], accessesOf: (request: Req) => readonly Access[]): Rule<Req, never> {

@@ -1,4 +1,5 @@
-import { builtInGcServiceId, compareBytes, emptyBytes, physicalMs, tenantServicePrefix } from '@stratakv/core'
+import { builtInGcServiceId, tenantServicePrefix } from '@stratakv/cluster-records'
+import { compareBytes, emptyBytes, physicalMs } from '@stratakv/core'
 import { keyspaceMethods as keyspaces, metaStorageMethods, pdMethods as pd } from '@stratakv/proto'
 import type { GetRegionRequest, GetRegionResponse, UpdateServiceGCSafePointRequest } from '@stratakv/proto/pdpb'
 import { type Caller, level } from '../caller.ts'

@@ -1,6 +1,6 @@
+import type { Role } from '@stratakv/cluster-records'
 import type { MethodDefinition } from '@stratakv/core'
 import type { Caller } from '../caller.ts'
-import type { Role } from '../grants.ts'
 import type { RegionOwners } from '../region-owners.ts'
 
 /** `undefined` lets the request pass. `request` replaces it, and `response` answers it without running it. */

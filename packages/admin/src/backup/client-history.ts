@@ -1,7 +1,13 @@
 import { CallRejectedError, ChangesExpiredError, ChangesUnavailableError } from '@stratakv/client'
 import {
+  type BackupMarks,
+  backupMarkRecords,
+  generationRecords,
+  rangeDeletionRecords,
+  removedStoreRecords,
+} from '@stratakv/cluster-records'
+import {
   type ApiVersionName,
-  type ClusterRecord,
   type ClusterRecords,
   type KeyRange,
   maxTimestamp,
@@ -9,8 +15,6 @@ import {
   type StoreMeta,
   type Timestamp,
 } from '@stratakv/core'
-import { backupMarksPrefix, rangeDeletionsPrefix } from '@stratakv/core/internal'
-import { readRangeDeletions, readRemovedStores, readRollbacks } from '@stratakv/storage'
 import type { BackupMark, ClusterHistory, HistoryBatch, LoggedChange, MarkTime } from './cluster.ts'
 import {
   changesNotCapturedError,
@@ -56,7 +60,7 @@ export class ClientHistory implements ClusterHistory {
 
   async isTikv(): Promise<boolean> {
     const { records } = this.#deps
-    return records !== undefined && (await records.read(rangeDeletionsPrefix)).length === 0
+    return records !== undefined && (await records.read(rangeDeletionRecords.prefix)).length === 0
   }
 
   /** Merges one feed per range. Only the feeds that lag most are read, so each holds back at most one batch. */
@@ -121,9 +125,9 @@ export class ClientHistory implements ClusterHistory {
     await Promise.allSettled((await placementDriver.stores({ includeTombstones: false })).map(advanceGeneration))
     for (;;) {
       const markTs = await placementDriver.timestamps(1)
-      const record = await this.#readMark(previous)
-      const text = [...marksOf(record), markTs].slice(-maxMarkCount).join(' ')
-      if (!(await records.replace(`${backupMarksPrefix}${previous.id}`, record?.revision ?? 0, text))) continue
+      const { checkpoints, revision } = await this.#readMark(previous)
+      const marks = { checkpoints: [...checkpoints, markTs].slice(-maxMarkCount) }
+      if (!(await backupMarkRecords.of(previous.id).replace(records, revision, marks))) continue
       this.#lastMarks.set(previous.id, markTs)
       return { ...offsets, markTs }
     }
@@ -134,18 +138,21 @@ export class ClientHistory implements ClusterHistory {
   }
 
   /** A later mark is no substitute: copies of a backup share its ID, so one from before a rollback may have made it. */
-  async #readMark({ id, markTs }: BackupMark): Promise<ClusterRecord | undefined> {
-    const [record] = await this.#records.read(`${backupMarksPrefix}${id}`)
-    const isKnown = markTs === 0n || marksOf(record).some((each) => each === markTs || each === this.#lastMarks.get(id))
+  async #readMark({ id, markTs }: BackupMark): Promise<BackupMarks & { readonly revision: number }> {
+    const record = backupMarkRecords.of(id)
+    const stored = await record.readRaw(this.#records)
+    const checkpoints = stored === undefined ? [] : record.decode(stored.text).checkpoints
+    const isKnown = markTs === 0n || checkpoints.some((each) => each === markTs || each === this.#lastMarks.get(id))
     if (!isKnown) throw historyForkedError('PD has no record of the last checkpoint')
-    return record
+    return { checkpoints, revision: stored?.revision ?? 0 }
   }
 
   /** A backup cannot be continued once GC has passed it, so it needs its mark no longer. */
   async #removeExpiredMarks(): Promise<void> {
     const safePoint = await this.#deps.placementDriver.gcSafePoint()
-    for (const record of await this.#records.read(backupMarksPrefix))
-      if (marksOf(record).every((markTs) => markTs < safePoint))
+    // A malformed mark stays, because it may not have expired. It must not keep other backups from starting.
+    for (const record of await this.#records.read(backupMarkRecords.prefix))
+      if (backupMarkRecords.tryDecode(record.text)?.checkpoints.every((markTs) => markTs < safePoint))
         await this.#records.replace(record.name, record.revision, undefined)
   }
 
@@ -175,12 +182,12 @@ export class ClientHistory implements ClusterHistory {
   async #readStoreRecords(ranges: readonly KeyRange[], ts: Timestamp) {
     const { clients, apiVersion } = this.#deps
     const records = this.#records
-    const [recorded, removed, rollbacks] = await Promise.all([
-      readRangeDeletions(records),
-      readRemovedStores(records),
-      readRollbacks(records),
+    const [recorded, removed, generations] = await Promise.all([
+      rangeDeletionRecords.readAll(records),
+      removedStoreRecords.readAll(records),
+      generationRecords.readAll(records),
     ])
-    for (const [storeId, rolledBackTs] of rollbacks)
+    for (const [storeId, { rolledBackTs }] of generations)
       if (rolledBackTs > ts) throw historyForkedError(`store ${storeId} was started from an earlier copy`)
     // With API V1, only the deletions of transactional keys are recorded.
     const stored = ranges.flatMap((range) => {
@@ -196,8 +203,4 @@ export class ClientHistory implements ClusterHistory {
     }
     return { recorded, removed }
   }
-}
-
-function marksOf(record: ClusterRecord | undefined): Timestamp[] {
-  return record?.text.match(/\d{1,20}/g)?.map(BigInt) ?? []
 }

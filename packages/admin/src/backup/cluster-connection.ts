@@ -2,6 +2,7 @@ import { type ClientDeps, createClient } from '@stratakv/client'
 import { type Origin, originOf } from '@stratakv/client/internal'
 import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
 import { PdHttpClient } from '@stratakv/client/pd-http'
+import { backupSource } from '@stratakv/cluster-records'
 import {
   type ChannelSecurityOptions,
   type Clock,
@@ -12,7 +13,7 @@ import {
   rpcStatus,
   type StoreMeta,
 } from '@stratakv/core'
-import { backupSource, type Check, embeddedClock, is } from '@stratakv/core/internal'
+import { type Check, embeddedClock, is } from '@stratakv/core/internal'
 import { type GrpcRpcDeps, grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import type { Store } from '@stratakv/server'

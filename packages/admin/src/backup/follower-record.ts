@@ -1,12 +1,6 @@
+import { type BackupFollower, backupFollowerRecords, backupMarkRecords } from '@stratakv/cluster-records'
 import type { Clock, ClusterRecords, Instant } from '@stratakv/core'
-import {
-  type BackupFollower,
-  backupFollowersPrefix,
-  backupMarksPrefix,
-  checkArgument,
-  is,
-  parseBackupFollower,
-} from '@stratakv/core/internal'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { connectAdmin } from '../maintenance/admin-connection.ts'
 import { BackupError } from './backup-error.ts'
 import { serviceIdOf } from './backup-safe-point.ts'
@@ -40,22 +34,20 @@ export class FollowerRecord {
     const now = this.#clock.now()
     if (this.#records === undefined || (state === 'running' && now - this.#reportedAt < reportIntervalMs)) return
     this.#reportedAt = now
-    const name = `${backupFollowersPrefix}${formatScope(log.scope)}`
+    const record = backupFollowerRecords.of(formatScope(log.scope))
     const follower: BackupFollower = {
       id: log.id,
-      checkpoint: `${log.ts}`,
+      checkpoint: log.ts,
       maxLagMs: this.#maxLagMs,
       state,
       missing: describeMissing(log),
     }
     try {
-      const record = (await this.#records.read(name)).find((each) => each.name === name)
-      const current = record && parseBackupFollower(record.text)
+      const stored = await record.readRaw(this.#records)
+      const current = stored && record.tryDecode(stored.text)
       const isAnotherAhead =
-        current?.state === 'running' &&
-        current.id !== log.id &&
-        (state === 'stopped' || BigInt(current.checkpoint) > log.ts)
-      if (!isAnotherAhead) await this.#records.replace(name, record?.revision ?? 0, JSON.stringify(follower))
+        current?.state === 'running' && current.id !== log.id && (state === 'stopped' || current.checkpoint > log.ts)
+      if (!isAnotherAhead) await record.replace(this.#records, stored?.revision ?? 0, follower)
     } catch {}
   }
 }
@@ -74,8 +66,10 @@ export async function forgetBackup(cluster: RemoteCluster, id: string): Promise<
   const { placementDriver } = connection
   const { records } = placementDriver
   const findRecords = async () => [
-    ...(await records.read(backupFollowersPrefix)).filter(({ text }) => parseBackupFollower(text)?.id === id),
-    ...(await records.read(backupMarksPrefix)).filter(({ name }) => name === `${backupMarksPrefix}${id}`),
+    ...(await records.read(backupFollowerRecords.prefix)).filter(
+      ({ text }) => backupFollowerRecords.tryDecode(text)?.id === id,
+    ),
+    ...(await records.read(backupMarkRecords.prefix)).filter(({ name }) => name === backupMarkRecords.of(id).name),
   ]
   if ((await findRecords()).length === 0)
     throw new BackupError('BACKUP_MISSING', `the cluster knows no backup with the ID ${id}`)

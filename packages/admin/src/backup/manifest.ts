@@ -1,7 +1,7 @@
 import { keyModeOf } from '@stratakv/api-v2'
 import { maxKeyspaceId } from '@stratakv/api-v2/internal'
+import { grantRecords } from '@stratakv/cluster-records'
 import type { ApiVersionName, ClusterId, Random, StoreId, Timestamp } from '@stratakv/core'
-import { grantsPrefix } from '@stratakv/core'
 import { fromHex, toHex } from '@stratakv/core/internal'
 import type { BackupStorage } from './backup-storage.ts'
 import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
@@ -89,8 +89,8 @@ export async function readPdMetadata(
   manifest: Manifest,
   seenTs: Timestamp,
 ): Promise<Pick<Manifest, 'keyspaces' | 'grants'>> {
-  const records = (manifest.scope.owner === undefined && (await cluster.records?.read(grantsPrefix))) || []
-  const grants = Object.fromEntries(records.map(({ name, text }) => [name.slice(grantsPrefix.length), text]))
+  const records = (manifest.scope.owner === undefined && (await cluster.records?.read(grantRecords.prefix))) || []
+  const grants = Object.fromEntries(records.map(({ name, text }) => [grantRecords.idOf(name), text]))
   const keyspaces = recordKeyspaces(manifest, await cluster.keyspaces(), seenTs)
   return { keyspaces, grants: records.length > 0 ? grants : undefined }
 }

@@ -1,6 +1,7 @@
 import { keyModeOf, splitKeyspaceKey } from '@stratakv/api-v2'
+import { isTidbRegistered, readLiveTidbAddresses } from '@stratakv/cluster-records'
 import { type Clock, type ClusterId, MiB, type Timestamp } from '@stratakv/core'
-import { tidbServersPrefix, toHex } from '@stratakv/core/internal'
+import { toHex } from '@stratakv/core/internal'
 import { type BackupChain, negligibleOffsetMs, readChain } from './backup-chain.ts'
 import { type BackupProgress, type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { BackupState, type BackupStateDeps } from './backup-state.ts'
@@ -199,9 +200,8 @@ async function prepareRestore(deps: RestoreDeps, options: RestoreTaskOptions) {
 async function checkTidbIsStopped({ records, apiVersion }: RestoreCluster, segments: readonly Segment[]) {
   const ranges = tidbRanges.map((range) => withPrefix(tidbPrefix(apiVersion), range))
   if (records === undefined || segments.every(({ target }) => clip(ranges, target).length === 0)) return
-  if ((await records.read(tidbServersPrefix)).length === 0) return
-  const heartbeats = await records.read('/topology/tidb/')
-  const addresses = heartbeats.flatMap(({ name }) => /([^/]+)\/ttl$/.exec(name)?.[1] ?? [])
+  if (!(await isTidbRegistered(records))) return
+  const addresses = await readLiveTidbAddresses(records)
   if (addresses.length === 0) return
   throw restoreTargetError(
     `TiDB is running at ${addresses.join(', ')}. Stop all TiDB servers first. A server that was killed counts for 45 s`,

@@ -1,7 +1,7 @@
 import { createClient, type TikvClient } from '@stratakv/client'
 import { PdHttpClient } from '@stratakv/client/pd-http'
+import { backupSource } from '@stratakv/cluster-records'
 import { type Clock, noTelemetry, type Rpc } from '@stratakv/core'
-import { backupSource } from '@stratakv/core/internal'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import type { RemoteCluster } from '../backup/cluster-connection.ts'

@@ -1,5 +1,5 @@
+import { builtInGcCaller, builtInGcServiceId, externalGcRecord, isTidbRegistered } from '@stratakv/cluster-records'
 import {
-  builtInGcServiceId,
   composeTimestamp,
   type MethodDefinition,
   physicalMs,
@@ -8,14 +8,7 @@ import {
   sleep,
   type Timestamp,
 } from '@stratakv/core'
-import {
-  builtInGcCaller,
-  checkArgument,
-  externalGcMarkerKey,
-  is,
-  tidbGcMarker,
-  tidbServersPrefix,
-} from '@stratakv/core/internal'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { collectGarbageMethod, maxSafePointAgeMs, reclaimSpaceMethod } from '@stratakv/storage'
 import { AdminError } from '../admin-error.ts'
 import { type RemoteCluster, remoteClusterCheck } from '../backup/cluster-connection.ts'
@@ -120,10 +113,9 @@ async function planGc({ placementDriver, pdHttp, client }: AdminConnection, keep
 
   if (safePoint < previousSafePoint) safePoint = previousSafePoint
 
-  const [marker] = await placementDriver.records.read(externalGcMarkerKey)
+  const marker = await externalGcRecord.read(placementDriver.records)
   // Upstream PD writes no marker.
-  const hasTidb = marker?.text === tidbGcMarker || (await placementDriver.records.read(tidbServersPrefix)).length > 0
-  const manager = hasTidb ? 'tidb' : marker === undefined ? 'built-in' : 'application'
+  const manager = (await isTidbRegistered(placementDriver.records)) ? 'tidb' : (marker ?? 'built-in')
   return {
     previousSafePoint,
     safePoint,

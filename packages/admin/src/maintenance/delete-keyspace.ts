@@ -1,7 +1,8 @@
 import { keyspaceRange } from '@stratakv/api-v2'
 import { firstKeyFrom } from '@stratakv/client/internal'
+import { backupSource, keyspaceDeletionRecords } from '@stratakv/cluster-records'
 import { compareBytes, InvalidArgumentError, type KeyRange, RpcStatusError, rpcStatus, sleep } from '@stratakv/core'
-import { backupSource, checkArgument, is, keyspaceDeletionsPrefix } from '@stratakv/core/internal'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { peerToMessage, tikvMethods } from '@stratakv/proto'
 import { APIVersion, Context, DeleteRangeRequest, RawDeleteRangeRequest } from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
@@ -42,9 +43,9 @@ export async function deleteKeyspace(cluster: RemoteCluster, name: string): Prom
       await catalog.put({ ...keyspace, state })
   }
   // The state does not show that a deletion has begun, because a keyspace can also be archived to be kept.
-  const recordName = `${keyspaceDeletionsPrefix}${keyspace.id}`
+  const record = keyspaceDeletionRecords.of(keyspace.id)
   const { records } = connection.placementDriver
-  await records.replace(recordName, 0, name)
+  await record.replace(records, 0, name)
 
   // With API V1, a keyspace has no keys, and those with its prefix belong to somebody else.
   if ((await detectApiVersion({ v1: client })) === 'V2') {
@@ -56,8 +57,7 @@ export async function deleteKeyspace(cluster: RemoteCluster, name: string): Prom
   }
   await advanceTo('tombstone')
 
-  const record = (await records.read(recordName)).find((each) => each.name === recordName)
-  if (record !== undefined) await records.replace(recordName, record.revision, undefined)
+  await record.write(records, undefined)
 }
 
 async function deleteRange(connection: AdminConnection, mode: 'raw' | 'txn', { start, end }: KeyRange): Promise<void> {

@@ -5,12 +5,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { keyspaceKey } from '@stratakv/api-v2'
+import { rangeDeletionRecords } from '@stratakv/cluster-records'
 import { FileLockedError, maxTimestamp, physicalMs, systemClock, WriteOutcomeUnknownError } from '@stratakv/core'
 import { encodeKey } from '@stratakv/mvcc'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import { StorageNode } from '@stratakv/server'
 import { internalsOf } from '@stratakv/server/internal'
-import { RangeDeletionLog, readRangeDeletions } from '@stratakv/storage'
+import { RangeDeletionLog } from '@stratakv/storage'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ClientCluster } from '../../src/backup/client-cluster.ts'
 import { type BackupOptions, backUpCluster, describeBackup, restoreCluster, verifyBackup } from '../../src/index.ts'
@@ -382,7 +383,7 @@ describe('a range deletion', () => {
         mode === 'raw' ? storage.raw.deleteRange(request) : storage.deleteRange({ ...request, notifyOnly: false })
       await expect(deletion).rejects.toMatchObject({ reason: 'deadline' })
       const readEnd = async () =>
-        (await readRangeDeletions(source.store.records!)).get(source.store.storeId)!.deletions[0]!.beforeTs
+        (await rangeDeletionRecords.readAll(source.store.records!)).get(source.store.storeId)!.deletions[0]!.beforeTs
       expect(await readEnd()).toBe(maxTimestamp)
       commit()
       await expect.poll(readEnd).toBeLessThan(maxTimestamp)

@@ -1,4 +1,5 @@
-import { type Rpc, type RpcCallStream, type RpcStatusError, type Timestamp, tenantFeedHeader } from '@stratakv/core'
+import { tenantFeedHeader } from '@stratakv/cluster-records'
+import type { Rpc, RpcCallStream, RpcStatusError, Timestamp } from '@stratakv/core'
 import { changeDataMethods } from '@stratakv/proto'
 import { type ChangeDataEvent, ChangeDataRequest, type Event_Row, type Error as FeedError } from '@stratakv/proto/cdcpb'
 

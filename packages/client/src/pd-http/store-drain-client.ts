@@ -1,4 +1,5 @@
-import { checkArgument, drainLabelKey, is, parseStoreDrain, type StoreDrain } from '@stratakv/core/internal'
+import { drainLabelKey, parseStoreDrain, type StoreDrain } from '@stratakv/cluster-records'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { type PdHttpClient, PdHttpStatusError, validPdHttp } from './pd-http.ts'
 import type { PdStore } from './pd-responses.ts'
 

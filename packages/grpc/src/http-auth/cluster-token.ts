@@ -1,10 +1,5 @@
+import { clusterTokenRecord } from '@stratakv/cluster-records'
 import { type Clock, type ClusterRecords, type Instant, type Random, sleep } from '@stratakv/core'
-
-/**
- * Name of the PD record that holds the cluster token. Storing the token in PD grants no extra access, because a client
- * that can read the record can also read all data.
- */
-const recordName = 'stratakv/dashboard-token'
 
 /** Token length in 32-bit words (128 bits). */
 const tokenWordCount = 4
@@ -26,26 +21,25 @@ function generateToken(random: Random): string {
 }
 
 /**
- * Returns the cluster token, creating it on first use.
+ * Returns the cluster token, creating it on first use or if it is malformed. Storing it in PD grants no extra access,
+ * because a client that can read the record can also read all data.
  * @param random must be the system RNG, because seeded generators are predictable
  */
 export async function readToken(records: ClusterRecords, random: Random): Promise<string> {
   for (;;) {
-    const found = (await records.read(recordName)).find(({ name }) => name === recordName)
-    if (found !== undefined) return found.text
+    const found = await clusterTokenRecord.readRaw(records)
+    const token = found && clusterTokenRecord.tryDecode(found.text)
+    if (token !== undefined) return token
     // If another node wins the race, the next iteration reads its token.
-    await records.replace(recordName, 0, generateToken(random))
+    await clusterTokenRecord.replace(records, found?.revision ?? 0, generateToken(random))
   }
 }
 
 /** Rotates the cluster token. This invalidates the old token and the session cookies issued for it. */
 export async function rotateToken(records: ClusterRecords, random: Random): Promise<string> {
   const newToken = generateToken(random)
-  for (;;) {
-    const found = (await records.read(recordName)).find(({ name }) => name === recordName)
-    // If the record already holds the new token, an earlier attempt succeeded but its response was lost.
-    if (found?.text === newToken || (await records.replace(recordName, found?.revision ?? 0, newToken))) return newToken
-  }
+  await clusterTokenRecord.write(records, newToken)
+  return newToken
 }
 
 export interface ClusterTokenDeps {

@@ -1,10 +1,12 @@
-import { builtInGcServiceId, physicalMs } from '@stratakv/core'
 import {
-  backupFollowersPrefix,
-  keyspaceDeletionsPrefix,
-  parseBackupFollower,
-  restoresPrefix,
-} from '@stratakv/core/internal'
+  backupFollowerRecords,
+  builtInGcServiceId,
+  findRecordError,
+  keyspaceDeletionRecords,
+  type RecordFamily,
+  restoreRecords,
+} from '@stratakv/cluster-records'
+import { physicalMs } from '@stratakv/core'
 import { encodeText } from '../persisted-values.ts'
 import { tidbServers } from '../tidb-servers.ts'
 import { type ClusterSurvey, formatSeconds } from './cluster-survey.ts'
@@ -70,10 +72,8 @@ function abandonedGc({ pd }: ClusterSurvey): Diagnosis[] {
 }
 
 function backupsBehind(survey: ClusterSurvey): Diagnosis[] {
-  return readRecords(survey, backupFollowersPrefix).flatMap(({ suffix, text }): Diagnosis[] => {
-    const follower = parseBackupFollower(text)
-    if (follower === undefined) return []
-    const lagMs = Math.max(0, survey.pd.unixMs() - physicalMs(BigInt(follower.checkpoint)))
+  return readFamily(survey, backupFollowerRecords).flatMap(([scope, follower]): Diagnosis[] => {
+    const lagMs = Math.max(0, survey.pd.unixMs() - physicalMs(follower.checkpoint))
     const isStopped = follower.state === 'stopped'
     const faults = [
       ...(isStopped || lagMs > follower.maxLagMs
@@ -84,7 +84,7 @@ function backupsBehind(survey: ClusterSurvey): Diagnosis[] {
       ...follower.missing.map((each) => `lacks ${each}`),
     ]
     if (faults.length === 0) return []
-    const message = `The followed backup ${follower.id} of ${suffix} ${faults.join(', and ')}.`
+    const message = `The followed backup ${follower.id} of ${scope} ${faults.join(', and ')}.`
     const advice = 'Check the output of its `stratakv backup --follow`, and run that command again if it has ended.'
     return [{ type: 'backup-behind', message, advice }]
   })
@@ -92,18 +92,16 @@ function backupsBehind(survey: ClusterSurvey): Diagnosis[] {
 
 /** A migration to API V2 is a restore too. */
 function unfinishedRestores(survey: ClusterSurvey): Diagnosis[] {
-  return readRecords(survey, restoresPrefix).flatMap(({ text }): Diagnosis[] => {
-    const timestamp = /^\d{1,19}(?= )/.exec(text)?.[0]
-    if (timestamp === undefined) return []
-    const message = `A restore to ${timestamp} (${formatTime(BigInt(timestamp))}) is running or was interrupted, so its keys may be inconsistent.`
+  return readFamily(survey, restoreRecords).flatMap(([, { ts }]): Diagnosis[] => {
+    const message = `A restore to ${ts} (${formatTime(ts)}) is running or was interrupted, so its keys may be inconsistent.`
     const advice = 'Wait for it, run the same `stratakv restore` again, or restore another backup over it.'
     return [{ type: 'restore-unfinished', message, advice }]
   })
 }
 
 function unfinishedDeletions(survey: ClusterSurvey): Diagnosis[] {
-  return readRecords(survey, keyspaceDeletionsPrefix).flatMap(({ suffix }): Diagnosis[] => {
-    const keyspace = survey.pd.keyspaces.byId(Number(suffix))
+  return readFamily(survey, keyspaceDeletionRecords).flatMap(([id]): Diagnosis[] => {
+    const keyspace = survey.pd.keyspaces.byId(id)
     if (keyspace === undefined || keyspace.state === 'enabled' || keyspace.state === 'tombstone') return []
     const message = `The deletion of keyspace ${keyspace.name} is running or was interrupted. Its keys still take space, and go into new backups.`
     // Until the keyspace is archived, somebody may have decided to keep it, so the command must ask.
@@ -113,12 +111,21 @@ function unfinishedDeletions(survey: ClusterSurvey): Diagnosis[] {
   })
 }
 
+/** The well-formed records of a family. */
+function readFamily<Id, Value>(survey: ClusterSurvey, family: RecordFamily<Id, Value>): [Id, Value][] {
+  const wellFormed = readRecords(survey, family.prefix).filter((record) => findRecordError(record) === undefined)
+  return wellFormed.map(({ name, text }) => {
+    const id = family.idOf(name)
+    return [id, family.of(id).decode(text)]
+  })
+}
+
 /** The cluster records whose names start with `prefix`, whose last character `/` precedes `0`. */
-function readRecords({ pd }: ClusterSurvey, prefix: string): { suffix: string; text: string }[] {
+function readRecords({ pd }: ClusterSurvey, prefix: string): { name: string; text: string }[] {
   const decoder = new TextDecoder()
   const keys = { key: encodeText(prefix), rangeEnd: encodeText(`${prefix.slice(0, -1)}0`) }
   return pd.etcd.range(keys, 0).entries.map(({ key, value }) => ({
-    suffix: decoder.decode(key).slice(prefix.length),
+    name: decoder.decode(key),
     text: decoder.decode(value),
   }))
 }

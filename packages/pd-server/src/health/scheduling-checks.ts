@@ -1,5 +1,5 @@
+import { parseStoreDrain } from '@stratakv/cluster-records'
 import type { StoreId } from '@stratakv/core'
-import { parseStoreDrain } from '@stratakv/core/internal'
 import { defaultPdConfig, pdOptions } from '@stratakv/pd-scheduler/internal'
 import { type ClusterSurvey, formatSeconds, idsOf, lastingMs, pluralize } from './cluster-survey.ts'
 import { isFull } from './node-checks.ts'

@@ -1,3 +1,4 @@
+import { startCountRecords } from '@stratakv/cluster-records'
 import {
   type ClusterId,
   InvalidArgumentError,
@@ -489,7 +490,7 @@ export class PlacementDriverMember {
   }
 
   #appliedStartCount(name: unknown): string | undefined {
-    if (typeof name !== 'string' || !name.startsWith('/stratakv/starts/')) return undefined
+    if (typeof name !== 'string' || !name.startsWith(startCountRecords.prefix)) return undefined
     const hexKey = toHex(new TextEncoder().encode(name))
     const json = new PersistedValues(this.#directory.store).json<EntryJson>(metadataKeys.etcd(hexKey))
     return json && new TextDecoder().decode(decodeEntry(json, hexKey).value)

@@ -1,10 +1,9 @@
+import { externalTimestampRecord } from '@stratakv/cluster-records'
 import type { MethodBinding } from '@stratakv/core'
 import { pdMethods } from '@stratakv/proto'
 import { ErrorType, GetExternalTimestampResponse, SetExternalTimestampResponse } from '@stratakv/proto/pdpb'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { bindCall, HeaderError } from './pd-call.ts'
-
-const recordName = '/stratakv/external-timestamp'
 
 /**
  * TiDB's `tidb_external_ts`, with which a replication tool tells readers up to where its data is complete. TiDB 6.4 reads it
@@ -12,9 +11,10 @@ const recordName = '/stratakv/external-timestamp'
  */
 export function externalTimestampBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
   const read = async () => {
-    const { text = '', revision = 0 } =
-      (await pd.records.read(recordName)).find(({ name }) => name === recordName) ?? {}
-    return { timestamp: /^\d{1,20}$/.test(text) ? BigInt.asUintN(64, BigInt(text)) : 0n, revision }
+    const stored = await externalTimestampRecord.readRaw(pd.records)
+    // A malformed record counts as unset, because an error would fail every SHOW VARIABLES.
+    const timestamp = (stored && externalTimestampRecord.tryDecode(stored.text)) ?? 0n
+    return { timestamp, revision: stored?.revision ?? 0 }
   }
 
   const advance = async (timestamp: bigint) => {
@@ -26,7 +26,7 @@ export function externalTimestampBindings(pd: EmbeddedPlacementDriver): MethodBi
           ErrorType.INVALID_VALUE,
           `the external timestamp cannot go back from ${current.timestamp}`,
         )
-      if (await pd.records.replace(recordName, current.revision, `${timestamp}`)) break
+      if (await externalTimestampRecord.replace(pd.records, current.revision, timestamp)) break
     }
     return {}
   }

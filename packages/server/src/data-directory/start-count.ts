@@ -1,3 +1,4 @@
+import { startCountRecords, type TypedRecord } from '@stratakv/cluster-records'
 import { type ClusterRecords, type FileSystem, NoSpaceError } from '@stratakv/core'
 import { DataDirectoryError } from './data-directory-error.ts'
 import { replaceFile } from './marker.ts'
@@ -26,29 +27,29 @@ export class StartCount {
   readonly #fs: FileSystem
   readonly #directory: string
   readonly #owner: keyof typeof owners
-  /** The name of the cluster record. */
-  readonly recordName: string
+  readonly record: TypedRecord<number>
 
   /** @param id the ID of the store or PD member */
   constructor(fs: FileSystem, directory: string, owner: keyof typeof owners, id: number | bigint) {
     this.#fs = fs
     this.#directory = directory
     this.#owner = owner
-    this.recordName = `/stratakv/starts/${owner}-${id}`
+    this.record = startCountRecords.of(`${owner}-${id}`)
   }
 
-  /** Changes nothing. @throws SERVER_DATA_DIRECTORY_OUTDATED, or an error of PD */
+  /** Changes nothing. @throws SERVER_DATA_DIRECTORY_OUTDATED, MalformedRecordError, or an error of PD */
   async check(records: ClusterRecords): Promise<void> {
-    await this.checkAgainst([`${(await this.#readRecord(records)).count}`])
+    const stored = await this.record.readRaw(records)
+    await this.checkAgainst(stored === undefined ? [] : [stored.text])
   }
 
   /**
    * @param texts values that the record in PD has had; each is a lower bound
-   * @throws SERVER_DATA_DIRECTORY_OUTDATED
+   * @throws SERVER_DATA_DIRECTORY_OUTDATED, MalformedRecordError
    */
   async checkAgainst(texts: readonly string[]): Promise<void> {
     const local = await this.#readFile()
-    if (local === undefined || texts.every((text) => local >= parseCount(this.recordName, text))) return
+    if (local === undefined || texts.every((text) => local >= this.record.decode(text))) return
 
     const { subject, replacement } = owners[this.#owner]
     throw new DataDirectoryError(
@@ -71,7 +72,7 @@ export class StartCount {
       throw error
     }
 
-    while (record.count < count && !(await records.replace(this.recordName, record.revision, `${count}`)))
+    while (record.count < count && !(await this.record.replace(records, record.revision, count)))
       record = await this.#readRecord(records)
   }
 
@@ -88,8 +89,9 @@ export class StartCount {
   }
 
   async #readRecord(records: ClusterRecords): Promise<{ readonly count: number; readonly revision: number }> {
-    const record = (await records.read(this.recordName)).find(({ name }) => name === this.recordName)
-    return { count: record === undefined ? 0 : parseCount(record.name, record.text), revision: record?.revision ?? 0 }
+    const stored = await this.record.readRaw(records)
+    // The directory has passed its check, so it may overwrite a malformed record.
+    return { count: (stored && this.record.tryDecode(stored.text)) ?? 0, revision: stored?.revision ?? 0 }
   }
 }
 

@@ -1,5 +1,6 @@
+import { gcCursorRecord } from '@stratakv/cluster-records'
 import { emptyBytes, type Instant, MiB, physicalMs, type Timer } from '@stratakv/core'
-import { errorMessage, fromHex, toHex } from '@stratakv/core/internal'
+import { errorMessage } from '@stratakv/core/internal'
 import type { GcCoordinator, GcWorker } from '@stratakv/storage'
 import { configKeys } from '../config/keys.ts'
 import type { EmbeddedState, InternalStore } from '../contracts/internal-store.ts'
@@ -18,8 +19,6 @@ const diskFullIntervalMs = 1000
  * it has any, because their checkpoints lag, and the usual history for this long after its start.
  */
 const resumeGraceMs = 5000
-/** The record in PD that has the encoded key at which an unfinished round continues, in hex. */
-const cursorRecord = '/stratakv/gc-cursor'
 
 interface GcScheduleDeps {
   readonly node: ModuleContext<typeof gcKeys>
@@ -80,8 +79,9 @@ export class EmbeddedGcSchedule {
     const isFirst = this.#tickCount === 0
     if (this.#tickCount++ < logTickCount) await raftStore.reclaimLogSpace(minReclaimedLogBytes)
     if (!config['gc.enable']) return
-    const [cursor] = isFirst ? await records!.read(cursorRecord) : []
-    if (cursor !== undefined) await this.#collect(fromHex(cursor.text))
+    const cursor = isFirst ? await gcCursorRecord.readRaw(records!) : undefined
+    // With a malformed cursor, the round starts over.
+    if (cursor !== undefined) await this.#collect(gcCursorRecord.tryDecode(cursor.text) ?? emptyBytes)
 
     const isChosen = embedded.isSet('gc.life-time') || config['gc.life-time'] !== configKeys['gc.life-time'].default
     const mayShorten = !isChosen && node.clock.now() >= this.#startedAt + resumeGraceMs
@@ -133,9 +133,6 @@ export class EmbeddedGcSchedule {
   }
 
   async #saveCursor(next: Uint8Array | undefined): Promise<void> {
-    const records = this.#deps.store.records!
-    const [saved] = await records.read(cursorRecord)
-    if (saved !== undefined || next !== undefined)
-      await records.replace(cursorRecord, saved?.revision ?? 0, next && toHex(next))
+    await gcCursorRecord.write(this.#deps.store.records!, next)
   }
 }

@@ -1,3 +1,4 @@
+import { formatRejection, parseRejection } from '@stratakv/cluster-records'
 import {
   ClosedError,
   isPromise,
@@ -8,7 +9,7 @@ import {
   RpcStatusError,
   rpcStatus,
 } from '@stratakv/core'
-import { checkArgument, formatRejection, is, isError, parseRejection } from '@stratakv/core/internal'
+import { checkArgument, is, isError } from '@stratakv/core/internal'
 import { type CommandName, readCommandNames, tikvMethods } from '@stratakv/proto'
 import type { AnyCommand } from '@stratakv/tikv-service'
 import type { CommandCall } from '../contracts/commands.ts'

@@ -1,5 +1,6 @@
 import { type KeyspaceResponse, listKeyspaces } from '@stratakv/client/internal/pd-http'
-import { keyspaceLimitKeys, type Timer } from '@stratakv/core'
+import { keyspaceLimitKeys } from '@stratakv/cluster-records'
+import type { Timer } from '@stratakv/core'
 import type { Store } from '../contracts/store.ts'
 import type { NodeRuntime } from '../runtime/runtime.ts'
 

@@ -25,7 +25,7 @@ export async function checkMemberDirectory(
   }: { directory: string; clusterId: ClusterId; memberId: bigint; starts: StartCount },
 ): Promise<void> {
   const join = runtime.context.config.current['embedded-pd.join']
-  const request = { startCountName: starts.recordName }
+  const request = { startCountName: starts.record.name }
   const responses = await Promise.all(join.map((address) => describeMember(runtime.rpc, address, timeoutMs, request)))
   const members = responses.filter((response) => response !== undefined)
   const own = members.filter(({ cluster }) => cluster === `${clusterId}`)

@@ -1,5 +1,5 @@
+import { apiVersionRecord } from '@stratakv/cluster-records'
 import type { ApiVersionName, ClusterRecords, KvEngine, PlacementDriver } from '@stratakv/core'
-import { apiVersionRecord } from '@stratakv/core'
 import { decodeStoreApiVersion, decodeStoreIdent, storeIdentKey } from '@stratakv/raftstore'
 import { ConfigError } from '../config/config-error.ts'
 import { ConfigValueError } from '../config/errors.ts'
@@ -26,8 +26,8 @@ export async function existingApiVersion(deps: ClusterVersionDeps): Promise<stri
   if (ident !== undefined) return decodeStoreApiVersion(storeIdentKey, ident)
   // The first store records its version before it bootstraps the cluster, so these are read in the opposite order.
   const isBootstrapped = await deps.placementDriver.isBootstrapped()
-  const [record] = (await deps.records?.read(apiVersionRecord)) ?? []
-  if (record !== undefined || !isBootstrapped) return record?.text
+  const recorded = deps.records && (await apiVersionRecord.read(deps.records))
+  if (recorded !== undefined || !isBootstrapped) return recorded
   throw new ConfigValueError('storage.api-version', 'auto', "1 or 2, because PD has no record of the cluster's version")
 }
 
@@ -41,7 +41,8 @@ export async function checkClusterAllowsSwitch(deps: ClusterVersionDeps, localVe
   const ident = await deps.engine.get('default', storeIdentKey)
   if (ident === undefined) return
   const storedVersion = decodeStoreApiVersion(storeIdentKey, ident)
-  if (storedVersion === localVersion || (await deps.records?.read(apiVersionRecord))?.[0]?.text === localVersion) return
+  if (storedVersion === localVersion || (deps.records && (await apiVersionRecord.read(deps.records))) === localVersion)
+    return
   const { storeId } = decodeStoreIdent(storeIdentKey, ident)
   const stores = await deps.placementDriver.stores({ includeTombstones: false })
   if (stores.some(({ id }) => id !== storeId)) throw clusterApiVersionError(localVersion, storedVersion)
@@ -62,11 +63,11 @@ export async function claimClusterApiVersion(
 ): Promise<void> {
   if ((await engine.get('default', storeIdentKey)) !== undefined) return
   for (;;) {
-    const [record] = await records.read(apiVersionRecord)
-    if (record?.text === localVersion) return
-    if (record !== undefined) throw clusterApiVersionError(localVersion, record.text)
+    const recorded = await apiVersionRecord.read(records)
+    if (recorded === localVersion) return
+    if (recorded !== undefined) throw clusterApiVersionError(localVersion, recorded)
     // If another new store records its version first, the next iteration compares that version with ours.
-    if (await records.replace(apiVersionRecord, 0, localVersion)) return
+    if (await apiVersionRecord.replace(records, 0, localVersion)) return
   }
 }
 
@@ -75,7 +76,5 @@ export async function claimClusterApiVersion(
  * the recorded version, which is outdated after a switch, and missing after a rebuild of PD.
  */
 export async function publishClusterApiVersion(records: ClusterRecords, localVersion: ApiVersionName): Promise<void> {
-  const [record] = await records.read(apiVersionRecord)
-  // If two stores write concurrently, either value is acceptable.
-  if (record?.text !== localVersion) await records.replace(apiVersionRecord, record?.revision ?? 0, localVersion)
+  await apiVersionRecord.write(records, localVersion)
 }

@@ -1,7 +1,7 @@
 import { firstKeyFrom, KeyDeleter } from '@stratakv/client/internal'
 import { fetchSafePointServices } from '@stratakv/client/internal/pd-http'
+import { rangeDeletionSource } from '@stratakv/cluster-records'
 import { composeTimestamp, type MemoryLockTable } from '@stratakv/core'
-import { rangeDeletionSource } from '@stratakv/core/internal'
 import type { RaftStore } from '@stratakv/raftstore'
 import { ClusterClock, RangeDeletionGuard, SafePointGuard, Storage } from '@stratakv/storage'
 import { SlowCommandLog } from '@stratakv/tikv-service'

@@ -1,4 +1,5 @@
-import { accessModeRecord, noTelemetry } from '@stratakv/core'
+import { accessModeRecord } from '@stratakv/cluster-records'
+import { noTelemetry } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { openPlacementDriver } from '@stratakv/pd-server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
@@ -12,7 +13,7 @@ async function joinCluster(mode: string): Promise<void> {
     { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'] },
   )
   try {
-    await pd.records.replace(accessModeRecord, 0, mode)
+    await pd.records.replace(accessModeRecord.name, 0, mode)
     const node = await openSimulated({ ...deps, modules: [] }, { placementDriver: () => pd })
     await deps.clock.settle(node.close(), 60_000)
   } finally {

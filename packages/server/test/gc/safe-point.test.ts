@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SnapshotTooOldError, UndeterminedCommitError } from '@stratakv/client'
+import { builtInGcCaller } from '@stratakv/cluster-records'
 import {
   emptyBytes,
   ServerIsBusyError,
@@ -10,7 +11,6 @@ import {
   systemRandom,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
-import { builtInGcCaller } from '@stratakv/core/internal'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import { encodeKey } from '@stratakv/mvcc'

@@ -1,24 +1,9 @@
-import {
-  type Clock,
-  type ClusterRecord,
-  type ClusterRecords,
-  maxTimestamp,
-  type StoreId,
-  type Timer,
-  type Timestamp,
-} from '@stratakv/core'
+import { type SnapshotPeriod, snapshotUseRecords } from '@stratakv/cluster-records'
+import { type Clock, type ClusterRecords, maxTimestamp, type StoreId, type Timer, type Timestamp } from '@stratakv/core'
 
-/** Followed by a store ID. The record has a line `END_MS TIMESTAMP` for each {@link Period}. */
-const recordPrefix = '/stratakv/gc/snapshots/'
 /** Under steady load, a store writes its record about once per period. */
 const periodsPerTimeout = 24
 const saveDelayMs = 500
-
-/** The oldest timestamp that was used in the period that ends at Unix time `endMs`. */
-interface Period {
-  readonly endMs: number
-  readonly oldestTs: Timestamp
-}
 
 export interface SnapshotTrackerDeps {
   readonly storeId: StoreId
@@ -39,7 +24,7 @@ export interface SnapshotTrackerDeps {
 export class SnapshotTracker {
   readonly #deps: SnapshotTrackerDeps
   #unsavedTs: Timestamp = maxTimestamp
-  #saved: Period | undefined
+  #saved: SnapshotPeriod | undefined
   /** Set from the first unsaved use until the attempt to save it has ended. */
   #timer: Timer | undefined
   #isClosed = false
@@ -65,8 +50,8 @@ export class SnapshotTracker {
   /** The oldest snapshot that is in use on any store, or `maxTimestamp`. @throws if PD fails or a record is malformed */
   async oldestInUse(): Promise<Timestamp> {
     if (this.#deps.idleTimeoutMs() === 0) return maxTimestamp
-    const records = await this.#deps.records.read(recordPrefix)
-    return oldestOf(records.flatMap((record) => this.#recentPeriods(record)))
+    const byStore = await snapshotUseRecords.readAll(this.#deps.records)
+    return oldestOf(this.#recent([...byStore.values()].flat()))
   }
 
   close(): void {
@@ -86,34 +71,27 @@ export class SnapshotTracker {
 
   async #save(timestamp: Timestamp): Promise<boolean> {
     const { clock, records, storeId } = this.#deps
-    const name = `${recordPrefix}${storeId}`
-    const record = (await records.read(name)).find((found) => found.name === name)
-    const periods = record === undefined ? [] : this.#recentPeriods(record)
+    const record = snapshotUseRecords.of(storeId)
+    const stored = await record.readRaw(records)
+    const periods = stored === undefined ? [] : this.#recent(record.decode(stored.text))
 
     const now = clock.unixMs()
     const open = periods.filter(({ endMs }) => endMs >= now)
     const endMs = open.at(-1)?.endMs ?? Math.ceil(now + this.#deps.idleTimeoutMs() / periodsPerTimeout)
     const current = { endMs, oldestTs: oldestOf([...open, { endMs, oldestTs: timestamp }]) }
-    const lines = [...periods.filter((period) => period.endMs < now), current].map(
-      (period) => `${period.endMs} ${period.oldestTs}`,
-    )
+    const ended = periods.filter((period) => period.endMs < now)
 
-    const isSaved = await records.replace(name, record?.revision ?? 0, lines.join('\n'))
+    const isSaved = await record.replace(records, stored?.revision ?? 0, [...ended, current])
     if (isSaved) this.#saved = current
     return isSaved
   }
 
-  #recentPeriods({ name, text }: ClusterRecord): Period[] {
-    const periods = text.split('\n').map((line) => {
-      const [, endMs, oldestTs] = /^(\d+) (\d+)$/.exec(line) ?? []
-      if (oldestTs === undefined) throw new SyntaxError(`the record ${name} in PD is malformed`)
-      return { endMs: Number(endMs), oldestTs: BigInt(oldestTs) }
-    })
+  #recent(periods: readonly SnapshotPeriod[]): SnapshotPeriod[] {
     return periods.filter(({ endMs }) => endMs + this.#deps.idleTimeoutMs() > this.#deps.clock.unixMs())
   }
 }
 
-function oldestOf(periods: readonly Period[]): Timestamp {
+function oldestOf(periods: readonly SnapshotPeriod[]): Timestamp {
   let oldest = maxTimestamp
   for (const { oldestTs } of periods) if (oldestTs < oldest) oldest = oldestTs
   return oldest
