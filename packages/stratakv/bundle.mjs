@@ -14,7 +14,7 @@ const output = join(packageDirectory, 'dist', 'cli.js')
 /** The executable. It is a separate file, because Node's compile cache applies only to the modules that load later. */
 const launcher = join(packageDirectory, 'dist', 'main.js')
 const launcherSource = `#!/usr/bin/env node
-import { enableCompileCache } from '../core/src/compile-cache.ts'
+import { enableCompileCache } from '../kv/src/compile-cache.ts'
 enableCompileCache()
 await import('./cli.js')`
 /** A cache file that lists the input files of the bundle. */

@@ -6,7 +6,6 @@ export { assert, checksInvariants, unreachable } from './assert.ts'
 export { type AsyncContext, captureContext, inBackground } from './async-context.ts'
 export { BatchIterator, type IteratorSource, type ScanRequest } from './batch-iterator.ts'
 export { ByteQuota } from './byte-quota.ts'
-export { enableCompileCache } from './compile-cache.ts'
 export { maxCompressorRawBytes } from './compressor.ts'
 export { copyOptions } from './copy-options.ts'
 export { customCommandCheck } from './custom-command.ts'
@@ -32,7 +31,6 @@ export {
   raftLogUnavailableError,
   raftLogWriteOptionsCheck,
 } from './raft-log-engine.ts'
-export type { RawWritesInFlight } from './raw-writes-in-flight.ts'
 export { formatEpoch, formsQuorum, regionCheck } from './region.ts'
 export type { ReplicaReadGuard } from './replica-read.ts'
 export { exceededLimit, limitReporter, overLimit } from './request-limit.ts'

@@ -1,12 +1,12 @@
 import { ApiVersionMismatchError, type TikvClient } from '@stratakv/client'
 import type { ConnectOptions } from '@stratakv/client/grpc'
 import { InvalidArgumentError } from '@stratakv/core'
-import { enableCompileCache } from '@stratakv/core/internal'
 // biome-ignore lint/suspicious/noTsIgnore: this comment is meant for the declaration file, where the import may fail
 /** @ts-ignore: an application that only uses a cluster does not install this package. */
 import type { Module, Parts } from '@stratakv/server'
 import { clock } from './clock.ts'
 import type { Codec } from './codec.ts'
+import { enableCompileCache } from './compile-cache.ts'
 import type { Backend, EmbeddedStatus } from './connection.ts'
 import { ServerNotInstalledError } from './errors.ts'
 import { type ExpirySweeperDeps, indexKey } from './expiry.ts'

@@ -1,6 +1,6 @@
 import type { RegionId, Timestamp } from '@stratakv/core'
-import type { RawWritesInFlight } from '@stratakv/core/internal'
 import type { BatchTsoProvider } from './batch-tso-provider.ts'
+import type { RawWritesInFlight } from './raw-writes-in-flight.ts'
 
 /** Assigns timestamps to raw writes and tracks the writes until they finish. */
 export class RawWriteTracker implements RawWritesInFlight {

@@ -19,7 +19,7 @@ import {
   type WriteAdmission,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
-import { ByteQuota, type RawWritesInFlight, type ReplicaReadGuard } from '@stratakv/core/internal'
+import { ByteQuota, type ReplicaReadGuard } from '@stratakv/core/internal'
 import type { KeyHistory, LockInfo } from '@stratakv/mvcc'
 import { BatchTsoProvider, type BatchTsoProviderOptions, defaultBatchTsoProviderOptions } from './batch-tso-provider.ts'
 import type { WriteCommand } from './command.ts'
@@ -45,6 +45,7 @@ import type { RangeScanRequest } from './range-scan.ts'
 import { RawStore } from './raw.ts'
 import { RawVersionWriter } from './raw-version-writer.ts'
 import { RawWriteTracker } from './raw-write-tracker.ts'
+import type { RawWritesInFlight } from './raw-writes-in-flight.ts'
 import { ReadPool } from './read-pool.ts'
 import { replicaReadGuard } from './replica-read-guard.ts'
 import type {

@@ -1,5 +1,4 @@
-import type { RegionId } from './region.ts'
-import type { Timestamp } from './timestamp.ts'
+import type { RegionId, Timestamp } from '@stratakv/core'
 
 /**
  * Tracks a store's in-flight raw writes, for computing resolved timestamps. Only used with API versions whose raw keys
