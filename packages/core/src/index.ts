@@ -69,7 +69,6 @@ export type { Kv, KvContext, KvSnapshot, Modify, WriteStage } from './kv.ts'
 export {
   type ColumnFamilyStats,
   EngineCorruptionError,
-  type EngineEntry,
   type EngineIterator,
   EnginePoisonedError,
   type EngineReader,

@@ -1,11 +1,9 @@
 import { checkArgument, checkBytes, is } from './arguments.ts'
-import type { KeyRange } from './byte-order.ts'
 import type { ColumnFamily } from './column-family.ts'
 import { StrataError } from './errors.ts'
 import type { FlowControlFactors } from './flow-control-factors.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 import type { MemoryReporter } from './memory-tracker.ts'
-import type { Timestamp } from './timestamp.ts'
 
 /** A put or delete of one key. */
 export type KeyChange =
@@ -118,12 +116,6 @@ export interface EngineIterator {
   close(): void
 }
 
-/** A stored key and its value. */
-export interface EngineEntry {
-  readonly key: Uint8Array
-  readonly value: Uint8Array
-}
-
 /**
  * Read access to an engine or a snapshot. Returned values never change, and the caller must not modify them. The caller
  * may reuse key and bound buffers once the call has completed (for `iterate`, once it has returned).
@@ -133,26 +125,6 @@ export interface EngineReader {
   /** Returns one value for each key, in the order of `keys`. */
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]>
   iterate(cf: ColumnFamily, options?: IterateOptions): EngineIterator
-  /**
-   * Returns the first entry whose key differs from `key` only in its timestamp suffix, which in `key` is eight zero bytes. A
-   * wrapper implements it to spare a point read its own iterator. Without it, callers use a prefix seek.
-   */
-  getNewestVersion?(cf: ColumnFamily, key: Uint8Array): MaybePromise<EngineEntry | undefined>
-  /**
-   * Returns the first range that overlaps `bounds`, or the last with `isReverse`, that is known to have no lock, no value
-   * at `readTs` and no later write record. A scan may skip it. Only a cache implements this and `addDeletedRange`.
-   *
-   * @param mode with `raw`, the range has no live raw key in the `default` column family, and `readTs` is in Unix seconds.
-   * With `lock`, it has no lock, but may have values, and `readTs` is 0.
-   */
-  findDeletedRange?(
-    mode: 'txn' | 'raw' | 'lock',
-    bounds: KeyRange,
-    readTs: Timestamp,
-    isReverse: boolean,
-  ): KeyRange | undefined
-  /** Reports such a range, which a scan of this reader has found. Its end is not empty. */
-  addDeletedRange?(mode: 'txn' | 'raw' | 'lock', range: KeyRange, readTs: Timestamp): void
 }
 
 /**

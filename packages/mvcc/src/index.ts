@@ -47,6 +47,14 @@ export {
   type SecondaryStatus,
   type TxnStatus,
 } from './actions/txn-status.ts'
+export {
+  type CachingReader,
+  type CachingSnapshot,
+  type DeletedRangeMode,
+  type EngineEntry,
+  getNewestVersion,
+  seekNewestVersion,
+} from './caching-reader.ts'
 export { MvccCorruptionError, type RecordKind } from './corruption-error.ts'
 export {
   AlreadyExistError,

@@ -11,6 +11,7 @@ import {
 } from '@stratakv/core'
 import { withFinally } from '@stratakv/core/internal'
 import { visitVersions } from './batch-lookup.ts'
+import type { CachingReader } from './caching-reader.ts'
 import { DefaultNotFoundError, MvccError, MvccWriteConflictError } from './errors.ts'
 import { checkLockConflict, type ReadView } from './isolation.ts'
 import { appendTs, decodeKey, newestVersionKey, timestampBytes, tsOf, versionsEnd } from './key.ts'
@@ -44,7 +45,7 @@ function* readLocked(
   return lock.kind === 'delete' ? undefined : yield* wait(loadValue(source, key, lock))
 }
 
-function readNewest(source: EngineReader, key: Uint8Array, view: ReadView): MaybePromise<Uint8Array | undefined> {
+function readNewest(source: CachingReader, key: Uint8Array, view: ReadView): MaybePromise<Uint8Array | undefined> {
   const load = (write: Write | undefined) => write && loadValue(source, key, write)
   if (source.getNewestVersion === undefined) return chain(findPutOf(source, key, view), load)
   // The newest record decides most reads, and a cache can return it without a cursor.

@@ -35,6 +35,7 @@ import {
 } from '@stratakv/core'
 import { assert, awaitPromise } from '@stratakv/core/internal'
 import { compareRanges } from './byte-buffer.ts'
+import type { CachingReader } from './caching-reader.ts'
 import { DeletedRuns } from './deleted-runs.ts'
 import { KeyIsLockedError, type MvccError } from './errors.ts'
 import { checkLockConflict, type LockCheckResult, type ReadView } from './isolation.ts'
@@ -109,7 +110,7 @@ type ScanState =
 
 /** A transactional scan of one key range. Its calls must not run concurrently. */
 export class Scanner {
-  readonly #source: EngineReader
+  readonly #source: CachingReader
   readonly #options: ScanOptions
   readonly #isAscending: boolean
   readonly #window = ScanWindow.acquire()

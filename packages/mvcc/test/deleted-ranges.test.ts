@@ -11,6 +11,7 @@ import {
 } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import { expect, it, vi } from 'vitest'
+import type { CachingSnapshot } from '../src/caching-reader.ts'
 import {
   appendTs,
   createLock,
@@ -86,7 +87,7 @@ it.each(Array.from({ length: 30 }, (_, seed) => seed))(
                 ])
       await cache.write(changes, { sync: false })
     }
-    const snapshots: { cached: EngineSnapshot; plain: EngineSnapshot }[] = []
+    const snapshots: { cached: CachingSnapshot; plain: EngineSnapshot }[] = []
     let skipCount = 0
     const read = async () => {
       if (snapshots.length === 0 || below(2) === 0)

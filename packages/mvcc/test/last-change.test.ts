@@ -1,6 +1,6 @@
 import type { EngineReader } from '@stratakv/core'
-import { getNewestVersion } from '@stratakv/core/internal'
 import { describe, expect, it } from 'vitest'
+import { type CachingReader, getNewestVersion } from '../src/caching-reader.ts'
 import { batchGet, gcKey, openScanner, pointGet, prewriteKey } from '../src/index.ts'
 import {
   asyncEngine,
@@ -43,7 +43,7 @@ async function read(store: PercolatorStore, readTs: bigint) {
   }
   const view = { readTs, isolation: 'si' } as const
   const values = [await pointGet(source, key('k'), view), ...(await batchGet(source, [key('k')], view))]
-  const cached: EngineReader = { ...source, getNewestVersion: (cf, newest) => getNewestVersion(source, cf, newest) }
+  const cached: CachingReader = { ...source, getNewestVersion: (cf, newest) => getNewestVersion(source, cf, newest) }
   values.push(await pointGet(cached, key('k'), view))
   for (const order of ['ascending', 'descending'] as const) {
     const scanner = openScanner(source, { ...view, order })

@@ -23,6 +23,7 @@ import {
 } from '@stratakv/mvcc'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import type { CachingSnapshot } from '../src/caching-reader.ts'
 import { InjectedFailure, SlowEngine } from './support/slow-engine.ts'
 
 /** Few keys and timestamps, so that most operations overlap. The cache holds a few hundred records. */
@@ -61,7 +62,7 @@ function versionAt(cursor: EngineIterator, key: Uint8Array): string {
 }
 
 /** Seeks and steps with both cursors, which must show the same versions. */
-async function compareCursors(random: SeededRandom, cached: EngineSnapshot, plain: EngineSnapshot): Promise<void> {
+async function compareCursors(random: SeededRandom, cached: CachingSnapshot, plain: EngineSnapshot): Promise<void> {
   const key = pick(random, keys)
   const cf = isRaw(key) && randomBelow(random, 2) === 0 ? 'default' : 'write'
   const bounds: IterateOptions = pick(random, [
@@ -117,7 +118,7 @@ async function newestVersions(cursor: EngineIterator, isDescending: boolean, max
 }
 
 /** Scans raw keys both ways with both cursors, which must show the same newest versions. */
-async function compareScans(random: SeededRandom, cached: EngineSnapshot, plain: EngineSnapshot): Promise<void> {
+async function compareScans(random: SeededRandom, cached: CachingSnapshot, plain: EngineSnapshot): Promise<void> {
   const [low, high] = [randomBelow(random, 6), 1 + randomBelow(random, 6)]
   const bounds = { lowerBound: keys[low]!, upperBound: keys[Math.max(low + 1, high)]! }
   const left = cached.iterate('default', {
@@ -136,7 +137,7 @@ async function compareScans(random: SeededRandom, cached: EngineSnapshot, plain:
   right.close()
 }
 
-async function compareValues(random: SeededRandom, cached: EngineSnapshot, plain: EngineSnapshot): Promise<void> {
+async function compareValues(random: SeededRandom, cached: CachingSnapshot, plain: EngineSnapshot): Promise<void> {
   const key = pick(random, keys)
   const cf = pick(random, ['lock', 'default'] as const)
   const sought = cf === 'default' && hasVersions(key) ? versionOf(random, key) : key
@@ -167,7 +168,7 @@ async function runHistory(random: SeededRandom, failurePercent: number): Promise
     await first.get('lock', keys[0]!)
     first.release()
   }
-  const snapshots: { readonly cached: EngineSnapshot; readonly plain: EngineSnapshot }[] = []
+  const snapshots: { readonly cached: CachingSnapshot; readonly plain: EngineSnapshot }[] = []
   /** Writes and reads that stay in flight while later operations run. */
   const running: Promise<void>[] = []
   const ignoreInjected = (error: unknown) => {

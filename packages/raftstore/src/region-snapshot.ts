@@ -2,7 +2,6 @@ import {
   type ColumnFamily,
   chain,
   compareBytes,
-  type EngineEntry,
   type EngineIterator,
   type EngineSnapshot,
   emptyBytes,
@@ -20,12 +19,18 @@ import {
   type Term,
   type Timestamp,
 } from '@stratakv/core'
-import { assert, getNewestVersion, seekNewestVersion } from '@stratakv/core/internal'
+import { assert } from '@stratakv/core/internal'
+import {
+  type CachingSnapshot,
+  type DeletedRangeMode,
+  type EngineEntry,
+  getNewestVersion,
+  seekNewestVersion,
+  timestampBytes,
+} from '@stratakv/mvcc'
 import { applyStateKey, dataEndKey, dataKey, originKey } from './keys.ts'
 import { decodeApplyState } from './state-records.ts'
 import type { KeySample } from './worker/key-sampler.ts'
-
-const timestampBytes = 8
 
 /** Read flow of a snapshot: the number of keys found, and the bytes of those keys and their values. */
 interface ReadFlow {
@@ -36,10 +41,10 @@ interface ReadFlow {
 }
 
 /** An engine snapshot restricted to one region. Its keys are origin keys, without the data prefix. */
-export class RegionSnapshot implements KvSnapshot {
+export class RegionSnapshot implements KvSnapshot, Required<CachingSnapshot> {
   readonly region: Region
   readonly term: Term
-  readonly #engineSnapshot: EngineSnapshot
+  readonly #engineSnapshot: CachingSnapshot
   readonly #locks: MemoryLockTable | undefined
   readonly #readFlow: ReadFlow
   readonly #onRead: ((bytes: number, keys: number) => void) | undefined
@@ -128,7 +133,7 @@ export class RegionSnapshot implements KvSnapshot {
   }
 
   findDeletedRange(
-    mode: 'txn' | 'raw' | 'lock',
+    mode: DeletedRangeMode,
     bounds: KeyRange,
     readTs: Timestamp,
     isReverse: boolean,
@@ -144,7 +149,7 @@ export class RegionSnapshot implements KvSnapshot {
     )
   }
 
-  addDeletedRange(mode: 'txn' | 'raw' | 'lock', range: KeyRange, readTs: Timestamp): void {
+  addDeletedRange(mode: DeletedRangeMode, range: KeyRange, readTs: Timestamp): void {
     this.#engineSnapshot.addDeletedRange?.(mode, this.#toDataRange(range), readTs)
   }
 

@@ -2,7 +2,7 @@
 // Only a node on disk has the record cache and the packed entries, with which scans skip keys and versions.
 
 import { keyInRange, type Region, randomBelow, seededRandom } from '@stratakv/core'
-import { encodeKey } from '@stratakv/mvcc'
+import { type CachingSnapshot, encodeKey } from '@stratakv/mvcc'
 import { StorageNode } from '@stratakv/server'
 import { internalsOf } from '@stratakv/server/internal'
 import { expect, it } from 'vitest'
@@ -45,7 +45,7 @@ it('knows the range of a bulk deletion before any scan of it', async () => {
   const bounds = { start: encodeKey(bytes(keyAt(300))), end: encodeKey(bytes(keyAt(599))) }
   const findRange = async () => {
     const { timestamp } = await node.snapshot()
-    const snapshot = await node.store.kv.snapshot({ regionId: id, epoch })
+    const snapshot: CachingSnapshot = await node.store.kv.snapshot({ regionId: id, epoch })
     const range = snapshot.findDeletedRange!('txn', bounds, timestamp, false)
     snapshot.release()
     return range

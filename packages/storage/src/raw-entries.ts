@@ -11,8 +11,15 @@ import {
   type Steps,
   wait,
 } from '@stratakv/core'
-import { assert, awaitPromise, getNewestVersion, withFinally } from '@stratakv/core/internal'
-import { keyOf, newestVersionKey, openVersionStream, timestampBytes, type VersionStream } from '@stratakv/mvcc'
+import { assert, awaitPromise, withFinally } from '@stratakv/core/internal'
+import {
+  getNewestVersion,
+  keyOf,
+  newestVersionKey,
+  openVersionStream,
+  timestampBytes,
+  type VersionStream,
+} from '@stratakv/mvcc'
 import { repeat, type TimeSlice } from './time-slice.ts'
 import type { VersionDensity } from './version-density.ts'
 

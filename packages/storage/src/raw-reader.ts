@@ -7,8 +7,8 @@ import {
   isPromise,
   type MaybePromise,
 } from '@stratakv/core'
-import { getNewestVersion, withFinally } from '@stratakv/core/internal'
-import { newestVersionKey, versionsEnd } from '@stratakv/mvcc'
+import { withFinally } from '@stratakv/core/internal'
+import { getNewestVersion, newestVersionKey, versionsEnd } from '@stratakv/mvcc'
 
 /** Looks up raw keys as encoded by `ApiVersion.encodeRawKey`. Tombstones and expired values are returned too. */
 export type RawReader = Pick<EngineReader, 'get' | 'getMany'>

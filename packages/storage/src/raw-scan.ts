@@ -3,13 +3,15 @@ import {
   type ColumnFamily,
   chain,
   compareBytes,
+  composeTimestamp,
   concatBytes,
   emptyBytes,
   type KeyRange,
   type KvSnapshot,
   type MaybePromise,
+  type Timestamp,
 } from '@stratakv/core'
-import { versionsEnd } from '@stratakv/mvcc'
+import { type CachingReader, versionsEnd } from '@stratakv/mvcc'
 import { invalidKeyRangesError } from './errors.ts'
 import { visitRawEntries } from './raw-entries.ts'
 import type { RawPair } from './raw-request.ts'
@@ -56,25 +58,29 @@ export function scanRawRange(
 /** Skipping a range takes a seek, which costs about as much as stepping over this many keys. */
 const minDeletedCount = 16
 
+const timestampsPerSecond = Number(composeTimestamp(1000, 0))
+
 /** Skips the ranges that the snapshot knows to have no live key, and reports those that it finds. */
 class RawRangeScan {
-  readonly #snapshot: KvSnapshot
+  readonly #snapshot: CachingReader
   readonly #scan: RawScanOptions
+  /** The time by which keys expire, as a timestamp. */
+  readonly #readTs: Timestamp
   readonly #pairs: RawPair[] = []
 
   constructor(snapshot: KvSnapshot, scan: RawScanOptions) {
     this.#snapshot = snapshot
     this.#scan = scan
+    this.#readTs = BigInt(scan.nowUnixSeconds * timestampsPerSecond)
   }
 
   read(range: KeyRange): MaybePromise<readonly RawPair[]> {
-    const { cf, reverse, limit, nowUnixSeconds, slice } = this.#scan
+    const { cf, reverse, limit, slice } = this.#scan
     let { start, end } = range
     let followsDeleted = false
     const done = repeat(slice, () => {
-      const now = BigInt(nowUnixSeconds)
       const deleted =
-        cf === 'default' ? this.#snapshot.findDeletedRange?.('raw', { start, end }, now, reverse) : undefined
+        cf === 'default' ? this.#snapshot.findDeletedRange?.('raw', { start, end }, this.#readTs, reverse) : undefined
       const part = reverse ? { start: deleted?.end ?? start, end } : { start, end: deleted?.start ?? end }
       const coversStart = deleted !== undefined && compareBytes(deleted.start, start) <= 0
       const coversEnd = deleted !== undefined && end.length > 0 && compareBytes(deleted.end, end) >= 0
@@ -102,7 +108,7 @@ class RawRangeScan {
       const [low, high] = reverse ? [key, liveKey] : [liveKey, key]
       const run = { start: low === undefined ? start : after(low), end: high ?? end }
       if (cf === 'default' && compareBytes(run.start, run.end) < 0)
-        this.#snapshot.addDeletedRange?.('raw', run, BigInt(nowUnixSeconds))
+        this.#snapshot.addDeletedRange?.('raw', run, this.#readTs)
     }
 
     const visit = (storedKey: Uint8Array, storedValue: Uint8Array): boolean => {

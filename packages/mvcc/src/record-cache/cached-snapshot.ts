@@ -4,7 +4,6 @@ import {
   type Counter,
   chain,
   compareBytes,
-  type EngineEntry,
   type EngineIterator,
   type EngineSnapshot,
   emptyBytes,
@@ -15,7 +14,8 @@ import {
   type MaybePromise,
   type Timestamp,
 } from '@stratakv/core'
-import { assert, getNewestVersion } from '@stratakv/core/internal'
+import { assert } from '@stratakv/core/internal'
+import { type CachingSnapshot, type DeletedRangeMode, type EngineEntry, getNewestVersion } from '../caching-reader.ts'
 import { appendTs, isVersionOf, keyOf, timestampBytes, tsOf } from '../key.ts'
 import type { DeletedRanges } from './deleted-ranges.ts'
 import { IndexCursor } from './index-cursor.ts'
@@ -44,7 +44,7 @@ export interface CacheSource {
   readonly records: CachedRecords
   /** Sorted index of the newest versions of raw keys. Omitted if raw keys are not versioned. */
   readonly rawIndex?: SortedKeyIndex
-  readonly deletedRanges: Readonly<Record<'txn' | 'raw' | 'lock', DeletedRanges>>
+  readonly deletedRanges: Readonly<Record<DeletedRangeMode, DeletedRanges>>
   readonly lookups: Counter
   readonly isClosed: boolean
   /** Called when a lock is not in the cache. */
@@ -58,7 +58,7 @@ export interface CacheSource {
 export type CachedColumnFamily = 'default' | 'lock' | 'write'
 
 /** An engine snapshot that serves keys from the cache if they have not changed since it was taken. */
-export class CachedSnapshot implements EngineSnapshot {
+export class CachedSnapshot implements Required<CachingSnapshot> {
   readonly cache: CacheSource
   readonly engine: EngineSnapshot
   /** The snapshot includes all writes up to this sequence number, and possibly some later ones. */
@@ -179,7 +179,7 @@ export class CachedSnapshot implements EngineSnapshot {
   }
 
   findDeletedRange(
-    mode: 'txn' | 'raw' | 'lock',
+    mode: DeletedRangeMode,
     bounds: KeyRange,
     readTs: Timestamp,
     isReverse: boolean,
@@ -187,7 +187,7 @@ export class CachedSnapshot implements EngineSnapshot {
     return this.cache.deletedRanges[mode].find(bounds, readTs, isReverse, this.completedSequence)
   }
 
-  addDeletedRange(mode: 'txn' | 'raw' | 'lock', range: KeyRange, readTs: Timestamp): void {
+  addDeletedRange(mode: DeletedRangeMode, range: KeyRange, readTs: Timestamp): void {
     this.cache.deletedRanges[mode].add(range, readTs, this.completedSequence)
   }
 

@@ -43,7 +43,7 @@ export class DeletedRanges {
     return this.#ranges.reduce((sum, { start, end }) => sum + rangeOverheadBytes + start.length + end.length, 0)
   }
 
-  /** See `EngineReader.findDeletedRange`. */
+  /** See `CachingReader.findDeletedRange`. */
   find({ start, end }: KeyRange, readTs: Timestamp, isReverse: boolean, sequence: number): KeyRange | undefined {
     const ranges = this.#ranges
     if (ranges.length === 0) return undefined

@@ -3,7 +3,6 @@ import {
   type Counter,
   compareBytes,
   type EngineIterator,
-  type EngineSnapshot,
   type EngineWriteOptions,
   type IterateOptions,
   type KeyChange,
@@ -16,6 +15,7 @@ import {
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
+import type { CachingSnapshot } from '../caching-reader.ts'
 import { timestampBytes } from '../key.ts'
 import { type CachedColumnFamily, type CachedRecords, CachedSnapshot } from './cached-snapshot.ts'
 import { DeletedRanges } from './deleted-ranges.ts'
@@ -74,6 +74,7 @@ export function openRecordCache(deps: RecordCacheDeps, options: RecordCacheOptio
 
 /** An engine with a record cache. */
 export interface RecordCache extends KvEngine {
+  snapshot(): CachingSnapshot
   /**
    * Enables caching versions of raw keys on write, not only on read. `timestamp` must be greater than the timestamp of
    * every version that was in the engine when the cache was opened. Any timestamp allocated by PD after that point
@@ -206,7 +207,7 @@ class CachedEngine implements RecordCache {
     return this.#engine.syncWal()
   }
 
-  snapshot(): EngineSnapshot {
+  snapshot(): CachingSnapshot {
     return new CachedSnapshot(this, this.#engine.snapshot(), this.#sequencer.completedSequence)
   }
 
