@@ -32,6 +32,8 @@ export class CommandError extends CodedError<
   | 'STRATAKV_KEY_FILE'
   /** A change of access control is not possible, or has not reached every node. */
   | 'STRATAKV_ACCESS'
+  /** A record in PD cannot be removed, because it is missing or well-formed. */
+  | 'STRATAKV_RECORD'
   /** PD has no such member. */
   | 'STRATAKV_UNKNOWN_MEMBER'
   | 'STRATAKV_NOT_CONFIRMED'

@@ -7,6 +7,7 @@ import { nodeConfig } from './node-flags.ts'
 import { loadPlugins, pluginError, pluginOption } from './node-modules.ts'
 import { pdForgetBackupCommand } from './pd-forget-backup-command.ts'
 import { pdMembersCommand } from './pd-members-command.ts'
+import { pdRemoveRecordCommand } from './pd-remove-record-command.ts'
 import { pdResumeGcCommand } from './pd-resume-gc-command.ts'
 import { pdServerSettings, translatePdServerSettings } from './pd-server-settings.ts'
 import { pdStatusCommand } from './pd-status-command.ts'
@@ -86,6 +87,7 @@ export function pdCommand(): Command {
     .addCommand(pdMembersCommand())
     .addCommand(pdStatusCommand())
     .addCommand(pdResumeGcCommand())
+    .addCommand(pdRemoveRecordCommand())
     .addCommand(pdForgetBackupCommand())
 }
 

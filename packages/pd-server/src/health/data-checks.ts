@@ -3,6 +3,7 @@ import {
   builtInGcServiceId,
   findRecordError,
   keyspaceDeletionRecords,
+  ownRecordPrefixes,
   type RecordFamily,
   restoreRecords,
 } from '@stratakv/cluster-records'
@@ -12,11 +13,17 @@ import { tidbServers } from '../tidb-servers.ts'
 import { type ClusterSurvey, formatSeconds } from './cluster-survey.ts'
 import type { Diagnosis } from './problem.ts'
 
-/** Finds stuck locks, blocked GC, and backups, restores and deletions that have not finished. */
+/** Finds malformed records, stuck locks, blocked GC, and backups, restores and deletions that have not finished. */
 export function checkData(survey: ClusterSurvey): Diagnosis[] {
-  return [stalledResolvedTs, blockedGc, abandonedGc, backupsBehind, unfinishedRestores, unfinishedDeletions].flatMap(
-    (check) => check(survey),
-  )
+  return [
+    malformedRecords,
+    stalledResolvedTs,
+    blockedGc,
+    abandonedGc,
+    backupsBehind,
+    unfinishedRestores,
+    unfinishedDeletions,
+  ].flatMap((check) => check(survey))
 }
 
 /** PD does not know how much history an application wants. */
@@ -28,6 +35,17 @@ const listLocks = { kind: 'stratakv', args: ['locks'] } as const
 function reportsOf(survey: ClusterSurvey, field: 'resolvedTsStalledMs' | 'gcBlockedMs') {
   const storeIds = survey.reporting((stats) => stats[field] !== undefined)
   return { storeIds, duration: formatSeconds(Math.max(0, ...survey.up.map(({ stats }) => stats?.[field] ?? 0))) }
+}
+
+/** A person must decide what to do, because removing a record also removes the protection that it gave. */
+function malformedRecords(survey: ClusterSurvey): Diagnosis[] {
+  const records = ownRecordPrefixes.flatMap((prefix) => readRecords(survey, prefix))
+  return records.flatMap((record): Diagnosis[] => {
+    const error = findRecordError(record)
+    if (error === undefined) return []
+    const message = `The record ${JSON.stringify(record.name)} in PD is corrupt, or from a newer version.`
+    return [{ type: 'record-malformed', message, advice: error.remedy }]
+  })
 }
 
 function stalledResolvedTs(survey: ClusterSurvey): Diagnosis[] {

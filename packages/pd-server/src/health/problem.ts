@@ -27,6 +27,7 @@ export const problemTypes = {
   'leaders-evicted': ['warning', 'health.md#an-operation-is-unfinished'],
   'removal-blocked': ['warning', 'health.md#replicas-are-missing'],
   'operator-stuck': ['warning', 'health.md#a-node-is-slow'],
+  'record-malformed': ['warning', 'recovery.md#a-record-in-pd-is-malformed'],
   'resolved-ts-stalled': ['warning', 'recovery.md#the-resolved-timestamp-is-stalled'],
   'gc-blocked': ['warning', 'recovery.md#gc-is-blocked'],
   'gc-abandoned': ['warning', 'recovery.md#tidb-has-left-gc-behind'],
