@@ -19,11 +19,18 @@ export function commandChangeset(changesets, bundled) {
   const lines = []
   const types = new Set()
   for (const { releases, summary } of changesets) {
-    const relevant = releases.filter(({ name, type }) => bundled.has(name) && type !== 'none')
+    const relevant = releases.filter((release) => bundled.has(release.name) && changesBehavior(release))
     if (relevant.length === 0 || releases.some(({ name }) => name === 'stratakv')) continue
     for (const { type } of relevant) types.add(type)
     lines.push(`- ${relevant.map(({ name }) => `\`${name}\``).join(', ')}: ${summary.replaceAll('\n', '\n  ')}`)
   }
-  const type = ['major', 'minor', 'patch'].find((each) => types.has(each))
+  // A library that reaches 1.0, or breaks its API after that, does not take the command to a new major version.
+  if (types.has('major')) types.add('minor')
+  const type = ['minor', 'patch'].find((each) => types.has(each))
   return type && `---\n'stratakv': ${type}\n---\n\nIncludes these changes of its packages:\n\n${lines.join('\n')}\n`
+}
+
+/** An addition to core reaches the command only through a package that uses it, which has its own changeset. */
+function changesBehavior({ name, type }) {
+  return type !== 'none' && !(name === '@stratakv/core' && type === 'minor')
 }
