@@ -12,7 +12,7 @@ import {
   type TypedRecord,
 } from '@stratakv/cluster-records'
 import { systemRandom } from '@stratakv/core'
-import { nodeFileSystem } from '@stratakv/file-io'
+import { createNodeFileSystem } from '@stratakv/file-io'
 import { internalsOf } from '@stratakv/server/internal'
 import { expect, it } from 'vitest'
 import { StartCount } from '../src/data-directory/start-count.ts'
@@ -27,7 +27,7 @@ async function damage({ store }: StorageNode, record: TypedRecord<unknown>, text
 
 it('destroys no range while a backup mark is malformed', async () => {
   await using node = await StorageNode.open({ config: { 'storage.engine': 'memory' }, defaultApiVersion: 1 })
-  await node.txn((txn) => txn.set('b', 'kept'))
+  await node.txn((txn) => txn.put('b', 'kept'))
   const snapshot = await node.snapshot()
   const { id, epoch, peers } = node.store.regions[0]!
   const context = { kv: { regionId: id, epoch, peer: peers[0]! } }
@@ -64,7 +64,7 @@ it('trusts a directory whose start count in PD is malformed only once its file S
   await using directory = await temporaryDirectory()
   await using node = await StorageNode.open({ dataDir: directory.path })
   const records = node.store.records!
-  const starts = new StartCount(nodeFileSystem(), directory.path, 'store', 99)
+  const starts = new StartCount(createNodeFileSystem(), directory.path, 'store', 99)
   await starts.increment(records)
 
   await damage(node, starts.record)

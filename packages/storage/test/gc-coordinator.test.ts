@@ -1,4 +1,4 @@
-import { builtInGcCaller } from '@stratakv/cluster-records'
+import { builtInGcCaller, externalGcRecord, MalformedRecordError } from '@stratakv/cluster-records'
 import { composeTimestamp, noTelemetry, type Timestamp } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { type EmbeddedPlacementDriver, etcdRecords, neverExpires, openPlacementDriver } from '@stratakv/pd-server'
@@ -62,6 +62,12 @@ async function run() {
 }
 
 describe('a run', () => {
+  it('does not advance while the record of who manages GC is malformed', async () => {
+    await pd.records.replace(externalGcRecord.name, 0, 'damaged')
+    await expect(run()).rejects.toThrow(MalformedRecordError)
+    expect(pd.gc.gcSafePoint).toBe(0n)
+  })
+
   it('resolves locks, publishes the safe point to clients, waits for their caches, and then publishes it to stores', async () => {
     const running = coordinator.run()
     await flushPromises()

@@ -1,3 +1,4 @@
+import { MalformedRecordError, snapshotUseRecords } from '@stratakv/cluster-records'
 import { maxTimestamp } from '@stratakv/core'
 import { createMemoryClusterRecords } from '@stratakv/memory'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
@@ -16,7 +17,7 @@ function setUp() {
     await flushPromises()
     await clock.advance(ms - 500)
   }
-  return { open, pass, onError, replace: vi.spyOn(records, 'replace') }
+  return { records, open, pass, onError, replace: vi.spyOn(records, 'replace') }
 }
 
 it('keeps a snapshot for as long as it is used and a timeout more, across stores and restarts', async () => {
@@ -50,4 +51,10 @@ it('writes about once an hour under steady load, and retries a failed write', as
   expect(onError).toHaveBeenCalledOnce()
   expect(replace).toHaveBeenCalledTimes(4)
   expect(await tracker.oldestInUse()).toBe(1n)
+})
+
+it('fails the GC round while the record of another store is malformed', async () => {
+  const { records, open } = setUp()
+  await records.replace(snapshotUseRecords.of(2).name, 0, 'damaged')
+  await expect(open(1).oldestInUse()).rejects.toThrow(MalformedRecordError)
 })
