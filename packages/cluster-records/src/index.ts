@@ -35,7 +35,7 @@ export { keyspaceDeletionRecords, keyspaceLimitKeys } from './keyspaces.ts'
 export { MalformedRecordError, type RecordCodec, type RecordFamily, type TypedRecord } from './record.ts'
 export { formatRejection, parseRejection, type Rejection } from './rejection.ts'
 export { backupSource, operatorSources, rangeDeletionSource, tenantFeedHeader } from './request-sources.ts'
-export { drainLabelKey, parseStoreDrain, type StoreDrain } from './store-drain.ts'
+export { drainLabelKey, formatStoreDrain, parseStoreDrain, type StoreDrain } from './store-drain.ts'
 export {
   apiVersionRecord,
   generationRecords,

@@ -15,6 +15,11 @@ export interface StoreDrain {
   readonly labelValue: string
 }
 
+/** Returns the value of the label that marks a drain. */
+export function formatStoreDrain(drain: Omit<StoreDrain, 'labelValue'>): string {
+  return `${drain.startTimestamp}-${drain.timeoutSeconds}-${drain.requestedAtSeconds}`
+}
+
 /** Returns the drain that a store's labels describe, if any. */
 export function parseStoreDrain(labels: readonly StoreLabel[]): StoreDrain | undefined {
   const labelValue = labels.find(({ key }) => key === drainLabelKey)?.value ?? ''

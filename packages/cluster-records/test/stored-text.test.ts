@@ -138,3 +138,9 @@ it('accepts the fields and the records of a newer version', () => {
   expect(all.backupFollowerRecords.tryDecode(follower.replace('{', '{"host":"a",'))).toMatchObject({ id: 'a1' })
   expect(all.findRecordError({ name: '/stratakv/new', text: '' })).toBeUndefined()
 })
+
+it('stores a drain in a label', () => {
+  const drain = { startTimestamp: 1, timeoutSeconds: 2, requestedAtSeconds: 3 }
+  expect(all.formatStoreDrain(drain)).toBe('1-2-3')
+  expect(all.parseStoreDrain([{ key: 'stratakv-drain', value: '1-2-3' }])).toMatchObject(drain)
+})

@@ -1,4 +1,4 @@
-import { drainLabelKey, parseStoreDrain, type StoreDrain } from '@stratakv/cluster-records'
+import { drainLabelKey, formatStoreDrain, parseStoreDrain, type StoreDrain } from '@stratakv/cluster-records'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { type PdHttpClient, PdHttpStatusError, validPdHttp } from './pd-http.ts'
 import type { PdStore } from './pd-responses.ts'
@@ -55,7 +55,8 @@ export class StoreDrainClient {
     const { store } = pdStore
     // Set the label before adding the scheduler, so that a crash between the two requests leaves a harmless label
     // instead of a permanent eviction.
-    await this.#setLabel(store.id, `${store.start_timestamp ?? 0}-${timeoutSeconds}-${unixSeconds}`)
+    const drain = { startTimestamp: store.start_timestamp ?? 0, timeoutSeconds, requestedAtSeconds: unixSeconds }
+    await this.#setLabel(store.id, formatStoreDrain(drain))
     // With `until-restart`, StrataKV's PD ends the eviction itself when the store restarts, even if the store ignores
     // the label. Upstream PD ignores `until-restart`.
     await this.#pd.change('POST', '/schedulers', { name: schedulerName, store_id: store.id, 'until-restart': true })
