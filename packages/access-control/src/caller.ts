@@ -1,4 +1,5 @@
 import assert from 'node:assert'
+import { keyspaceIdOfOwner } from '@stratakv/api-v2'
 import type { Grant, Role } from '@stratakv/cluster-records'
 import { isKeyspaceRole } from './grants.ts'
 import type { Owner } from './key-owner.ts'
@@ -47,7 +48,8 @@ export class Caller {
 
   /** What the caller's keyspace grants allow on the keys of `owner`. */
   levelOf(owner: Owner): Level {
-    return owner < 0 ? level.none : this.levelOfKeyspace(owner & 0xff_ffff)
+    const keyspaceId = keyspaceIdOfOwner(owner)
+    return keyspaceId === undefined ? level.none : this.levelOfKeyspace(keyspaceId)
   }
 
   /** True if this caller may do all that `other` may. */

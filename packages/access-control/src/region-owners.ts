@@ -1,6 +1,7 @@
+import { ownerOfRegion } from '@stratakv/api-v2'
 import type { Region, RegionId } from '@stratakv/core'
 import type { Store } from '@stratakv/server'
-import { type Owner, ownerOfRegion } from './key-owner.ts'
+import type { Owner } from './key-owner.ts'
 
 export interface OwnedRegion {
   readonly region: Region

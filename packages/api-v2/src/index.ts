@@ -1,16 +1,33 @@
 /**
- * How TiKV's API versions store raw keys and values, and which requests each version accepts.
+ * How TiKV's API versions store raw keys and values, which requests each version accepts, and the key layout of API V2.
  *
  * @packageDocumentation
  */
-export { type KeyMode, keyModeOf } from './key-mode.ts'
+export { type KeyMode, type KeyspaceMode, keyModeOf, keyModeRanges } from './key-mode.ts'
+export {
+  endBoundaryOf,
+  type KeyOwner,
+  keyspaceIdOfOwner,
+  noOwner,
+  ownerEndingAt,
+  ownerOfKey,
+  ownerOfRange,
+  ownerOfRegion,
+  tidbOwner,
+  widenBoundary,
+} from './key-owner.ts'
 export {
   type KeyspaceKey,
-  type KeyspaceMode,
   keyspaceKey,
   keyspacePrefix,
+  keyspacePrefixBytes,
   keyspaceRange,
+  maxKeyspaceId,
   splitKeyspaceKey,
+  type TenantId,
+  tenantBoundaries,
+  tenantOf,
+  tenantRanges,
 } from './keyspace.ts'
 export { v1 } from './v1.ts'
 export { v1Ttl } from './v1-ttl.ts'

@@ -1,4 +1,5 @@
 // For StrataKV's other packages. This is not a public API.
 
-export { maxKeyspaceId } from './keyspace.ts'
+export { keyspaceModes, modeRangeOf } from './key-mode.ts'
+export { prefixNumberOf } from './key-owner.ts'
 export { isVersionedKey } from './txn-key-layout.ts'

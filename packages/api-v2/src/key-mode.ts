@@ -1,4 +1,5 @@
 import { compareBytes, type KeyRange } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 /**
  * The key mode of an API V2 key, determined by its first byte: `r` for raw clients, `x` for transactional clients, and
@@ -6,7 +7,25 @@ import { compareBytes, type KeyRange } from '@stratakv/core'
  */
 export type KeyMode = 'raw' | 'txn' | 'tidb'
 
-const modeOfByte: Readonly<Record<number, KeyMode>> = { 109: 'tidb', 114: 'raw', 116: 'tidb', 120: 'txn' }
+/** The key modes that have keyspaces. TiDB keys have none. */
+export type KeyspaceMode = 'raw' | 'txn'
+
+// These bytes are stored, and TiKV's clients send them. The byte after each is the exclusive end of its range, and has
+// no mode (TiKV `components/api_version/src/api_v2.rs`).
+export const modeBytes = { raw: 0x72, txn: 0x78 } as const
+const tidbBytes = { meta: 0x6d, table: 0x74 } as const
+
+export const modeOfByte: Readonly<Record<number, KeyMode>> = {
+  [modeBytes.raw]: 'raw',
+  [modeBytes.txn]: 'txn',
+  [tidbBytes.meta]: 'tidb',
+  [tidbBytes.table]: 'tidb',
+}
+
+/** In key order, because an object lists its integer keys in ascending order. */
+export const keyspaceModes: readonly KeyspaceMode[] = Object.values(modeOfByte).filter((mode) => mode !== 'tidb')
+
+const keyModeCheck = is.keyOf<KeyMode>({ raw: true, txn: true, tidb: true })
 
 /**
  * Returns the mode of a key, or `undefined` if it has none. `key` may be memcomparable-encoded or not, because the
@@ -14,6 +33,26 @@ const modeOfByte: Readonly<Record<number, KeyMode>> = { 109: 'tidb', 114: 'raw',
  */
 export function keyModeOf(key: Uint8Array): KeyMode | undefined {
   return modeOfByte[key[0] ?? -1]
+}
+
+/**
+ * Returns the ranges of a mode, or of all modes, in key order. TiDB has two, for its metadata and its tables, and the
+ * other modes have one. The bounds are new arrays, and apply to both unencoded and memcomparable-encoded keys.
+ */
+export function keyModeRanges(mode?: KeyMode): KeyRange[] {
+  if (mode !== undefined) checkArgument('mode', mode, keyModeCheck)
+  return Object.entries(modeOfByte)
+    .filter(([, each]) => mode === undefined || each === mode)
+    .map(([byte]) => rangeOfByte(Number(byte)))
+}
+
+/** Returns the one of {@link keyModeRanges} that contains `key`, which must have a mode. */
+export function modeRangeOf(key: Uint8Array): KeyRange {
+  return rangeOfByte(key[0]!)
+}
+
+export function rangeOfByte(byte: number): KeyRange {
+  return { start: Uint8Array.of(byte), end: Uint8Array.of(byte + 1) }
 }
 
 /**
@@ -33,7 +72,7 @@ export function rangeModeOf(range: KeyRange): KeyMode | undefined {
   return upper[0] === lower[0] || isEndOfMode(upper, lower[0]!) ? mode : undefined
 }
 
-const encodedGroupBytes = 9
+export const encodedGroupBytes = 9
 
 /**
  * True if `bound` is the exclusive end of the mode: `modeByte + 1` followed only by zeros, memcomparable-encoded or

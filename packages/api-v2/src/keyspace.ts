@@ -1,15 +1,12 @@
-import { concatBytes, type KeyRange } from '@stratakv/core'
+import { concatBytes, type KeyRange, type RegionRange } from '@stratakv/core'
 import { checkArgument, checkBytes, is } from '@stratakv/core/internal'
+import { encodeBytes } from '@stratakv/wasm'
+import { type KeyspaceMode, keyModeRanges, keyspaceModes, modeBytes, modeOfByte } from './key-mode.ts'
 
 /** Keyspace IDs occupy three bytes of each key, so they are below 2^24. */
 export const maxKeyspaceId = 0xff_ffff
 /** Length of the key prefix: the mode byte and the keyspace ID. */
-const keyspacePrefixBytes = 4
-
-/** The key modes that have keyspaces. TiDB keys have none. */
-export type KeyspaceMode = 'raw' | 'txn'
-
-const modeBytes = { raw: 0x72, txn: 0x78 } as const
+export const keyspacePrefixBytes = 4
 
 const keyspaceModeCheck = is.keyOf<KeyspaceMode>({ raw: true, txn: true })
 const keyspaceIdCheck = is.integer(0, maxKeyspaceId)
@@ -65,4 +62,27 @@ export function splitKeyspaceKey(key: Uint8Array): KeyspaceKey | undefined {
   if (mode === undefined) return undefined
   const keyspaceId = (key[1]! << 16) | (key[2]! << 8) | key[3]!
   return { mode, keyspaceId, userKey: key.subarray(keyspacePrefixBytes) }
+}
+
+/** The ID of a keyspace, or `'tidb'` for TiDB's keys, which are in no keyspace. */
+export type TenantId = number | 'tidb'
+
+/**
+ * Returns the tenant of a key, or `undefined` if the key is neither in a keyspace nor TiDB's. The key may be
+ * memcomparable-encoded, which keeps its first eight bytes. Allocates nothing.
+ */
+export function tenantOf(key: Uint8Array): TenantId | undefined {
+  const mode = modeOfByte[key[0] ?? -1]
+  if (mode === undefined || mode === 'tidb') return mode
+  return key.length < keyspacePrefixBytes ? undefined : (key[1]! << 16) | (key[2]! << 8) | key[3]!
+}
+
+/** Returns the unencoded ranges of all keys of a tenant, in key order. The bounds are new arrays. */
+export function tenantRanges(tenant: TenantId): KeyRange[] {
+  return tenant === 'tidb' ? keyModeRanges('tidb') : keyspaceModes.map((mode) => keyspaceRange(mode, tenant))
+}
+
+/** Like {@link tenantRanges}, but memcomparable-encoded, as the boundaries of regions are. */
+export function tenantBoundaries(tenant: TenantId): RegionRange[] {
+  return tenantRanges(tenant).map(({ start, end }) => ({ startKey: encodeBytes(start), endKey: encodeBytes(end) }))
 }

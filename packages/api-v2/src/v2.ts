@@ -1,7 +1,7 @@
 import { type ApiVersion, ApiVersionError, type CommandKind, KeyModeError, type RawVersionFormat } from '@stratakv/core'
 import { apiVersionNotMatchedError, assert, malformedRawDataError } from '@stratakv/core/internal'
 import { decodeBytes, encodeBytes, MemcomparableError } from '@stratakv/wasm'
-import { type KeyMode, keyModeOf, rangeModeOf } from './key-mode.ts'
+import { type KeyMode, keyModeOf, modeBytes, rangeModeOf, rangeOfByte } from './key-mode.ts'
 import { requestVersionName } from './request-version.ts'
 import { decodeV2Value, encodeV2Value, tombstone } from './v2-value.ts'
 
@@ -87,8 +87,7 @@ const suffixBytes = new Uint8Array(suffix.buffer)
 
 const rawVersions: RawVersionFormat = {
   tombstone,
-  // The keys that begin with `r`, encoded or not.
-  range: { start: Uint8Array.of(0x72), end: Uint8Array.of(0x73) },
+  range: rangeOfByte(modeBytes.raw),
 
   versionKey(key, timestamp) {
     // Readers use a suffix of all 0xff bytes as the exclusive upper bound of a key's versions. A timestamp of 0 would

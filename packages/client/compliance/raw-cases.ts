@@ -1,3 +1,4 @@
+import { keyspacePrefixBytes } from '@stratakv/api-v2'
 import { ClosedError, compareBytes } from '@stratakv/core'
 import type { TestApi } from '@stratakv/core/compliance'
 import type { TikvClient } from '../src/client.ts'
@@ -110,7 +111,9 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
     test('rejects an oversized key with KeyTooLargeError', async ({ raw }) => {
       const error = await rejectionOf(raw.put('k'.repeat(20_000), 'v'))
       expect(error).toBeInstanceOf(KeyTooLargeError)
-      expect((error as KeyTooLargeError).keyBytes).toBe(20_000 + (supports.columnFamilies === false ? 4 : 0))
+      expect((error as KeyTooLargeError).keyBytes).toBe(
+        20_000 + (supports.columnFamilies === false ? keyspacePrefixBytes : 0),
+      )
     })
 
     if (supports.columnFamilies === false) {

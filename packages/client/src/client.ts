@@ -1,16 +1,17 @@
+import { maxKeyspaceId } from '@stratakv/api-v2'
 import { operatorSources } from '@stratakv/cluster-records'
-import type {
-  Clock,
-  ClusterId,
-  CustomCommand,
-  KeyspaceInfo,
-  PlacementDriver,
-  Random,
-  Rpc,
-  Telemetry,
-  Timestamp,
+import {
+  type Clock,
+  ClosedError,
+  type ClusterId,
+  type CustomCommand,
+  type KeyspaceInfo,
+  type PlacementDriver,
+  type Random,
+  type Rpc,
+  type Telemetry,
+  type Timestamp,
 } from '@stratakv/core'
-import { ClosedError } from '@stratakv/core'
 import { checkArgument, copyOptions, is, type Shape, withDefaults } from '@stratakv/core/internal'
 import { APIVersion } from '@stratakv/proto/kvrpcpb'
 import { type BatchTransportOptions, batchTransport, defaultBatchTransportOptions } from './batch-transport.ts'
@@ -112,7 +113,7 @@ const validDeps = is.having<ClientDeps>({
 
 export const clientOptionsShape: Shape<ClientOptions> = {
   // The keyspace ID occupies three bytes of each key.
-  keyspace: is.anyOf(is.having<ClientKeyspace>({ id: is.integer(0, 2 ** 24 - 1), name: is.string }), is.oneOf('*')),
+  keyspace: is.anyOf(is.having<ClientKeyspace>({ id: is.integer(0, maxKeyspaceId), name: is.string }), is.oneOf('*')),
   raw: validRawClientOptions,
   txn: validTxnClientOptions,
   regionCache: is.options<RegionCacheOptions>({

@@ -1,11 +1,8 @@
+import { keyModeOf, keyModeRanges } from '@stratakv/api-v2'
 import { compareBytes, concatBytes, type KeyRange } from '@stratakv/core'
 import type { TikvClient } from './client.ts'
 
 const batchKeyCount = 512
-
-/** The first bytes of the keys of API V2: TiDB's metadata, raw keys, TiDB's tables and transactional keys. */
-const [rawByte, txnByte] = [0x72, 0x78]
-const modeBytes = [0x6d, rawByte, 0x74, txnByte]
 
 export interface KeyDeleterDeps {
   readonly hasKeyspaces: boolean
@@ -29,10 +26,11 @@ export class KeyDeleter {
    */
   async delete(range: KeyRange, kinds: 'txn' | 'all'): Promise<void> {
     if (!this.#deps.hasKeyspaces) return deleteTxnKeys(this.#client(undefined), range)
-    for (const byte of modeBytes) {
-      const part = withFirstByte(range, byte)
+    for (const modeRange of keyModeRanges()) {
+      const part = intersection(range, modeRange)
       if (part === undefined) continue
-      if (byte !== rawByte) await deleteTxnKeys(this.#client(byte === txnByte ? '*' : undefined), part)
+      const mode = keyModeOf(modeRange.start)
+      if (mode !== 'raw') await deleteTxnKeys(this.#client(mode === 'txn' ? '*' : undefined), part)
       else if (kinds === 'all') await deleteRawKeys(this.#client('*'), part)
     }
   }
@@ -48,8 +46,7 @@ export class KeyDeleter {
   }
 }
 
-function withFirstByte({ start, end }: KeyRange, byte: number): KeyRange | undefined {
-  const [first, limit] = [Uint8Array.of(byte), Uint8Array.of(byte + 1)]
+function intersection({ start, end }: KeyRange, { start: first, end: limit }: KeyRange): KeyRange | undefined {
   const part = {
     start: compareBytes(start, first) > 0 ? start : first,
     end: end.length > 0 && compareBytes(end, limit) < 0 ? end : limit,

@@ -1,6 +1,5 @@
 // @module-tag slow
-import { keyspaceKey, keyspacePrefix } from '@stratakv/api-v2'
-import { maxKeyspaceId } from '@stratakv/api-v2/internal'
+import { keyspaceKey, keyspacePrefix, maxKeyspaceId } from '@stratakv/api-v2'
 import { type KeyspaceInfo, noTelemetry, type PlacementDriver } from '@stratakv/core'
 import { APIVersion, KvPair } from '@stratakv/proto/kvrpcpb'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'

@@ -43,6 +43,10 @@ describe('a region boundary key', () => {
     expect(decodeRegionKey(hex('row1\0\0\0\0\xfb'))).toMatchObject({ keyspace: undefined, text: 'row1' })
   })
 
+  it('shows a keyspace ID above 65,535', () => {
+    expect(formatBoundary(hex('x\x01\0\x02a\0\0\0\xfc'))).toBe('keyspace 65538: a')
+  })
+
   it('has a label for the unbounded start and end', () => {
     expect([formatBoundary(''), formatBoundary('', true)]).toEqual(['the first key', 'the last key'])
   })

@@ -1,4 +1,5 @@
-import { fetchKeyspaceSize, type KeyspaceOwner } from '@stratakv/client/internal/pd-http'
+import type { TenantId } from '@stratakv/api-v2'
+import { fetchKeyspaceSize } from '@stratakv/client/internal/pd-http'
 import { type PdHttpClient, PdHttpStatusError } from '@stratakv/client/pd-http'
 import { keyspaceLimitKeys } from '@stratakv/cluster-records'
 import type { Clock, Instant, Logger } from '@stratakv/core'
@@ -49,7 +50,7 @@ export class Tenant {
   /** The size that PD last reported. */
   reportedBytes = 0
   readonly #deps: TenantDeps
-  readonly #owner: KeyspaceOwner
+  readonly #owner: TenantId
   /** When the last refresh started, whatever its outcome. */
   #refreshedAt: Instant = Number.NEGATIVE_INFINITY
   #refreshState: RefreshState = 'idle'
@@ -61,7 +62,7 @@ export class Tenant {
   /** The maximum of `#baselines`, or 0 before the first report. */
   #highestBaseline = 0
 
-  constructor(deps: TenantDeps, owner: KeyspaceOwner) {
+  constructor(deps: TenantDeps, owner: TenantId) {
     this.#deps = deps
     this.#owner = owner
     this.name = owner === 'tidb' ? '(TiDB)' : `(${owner})`

@@ -1,4 +1,4 @@
-import type { KeyspaceOwner } from '@stratakv/client/internal/pd-http'
+import { type TenantId, tenantOf } from '@stratakv/api-v2'
 import type { Counter, Gauge, Instant, Telemetry, Timer } from '@stratakv/core'
 import { Tenant, type TenantDeps } from './tenant.ts'
 
@@ -36,7 +36,7 @@ interface KeyspaceReport {
 /** The tenants that have sent requests to a store, and their metrics. */
 export class Tenants {
   readonly #deps: TenantDeps
-  readonly #byOwner = new Map<KeyspaceOwner, Tenant>()
+  readonly #byOwner = new Map<TenantId, Tenant>()
   readonly #counters: Readonly<Record<Total, Counter>>
   readonly #sizeGauge: Gauge
   readonly #byLabel = new Map<string, Tenant['totals'] & { sizeBytes: number }>()
@@ -58,7 +58,7 @@ export class Tenants {
 
   /** Returns `undefined` for a key that is neither in a keyspace nor TiDB's. */
   of(key: Uint8Array | undefined, now: Instant): Tenant | undefined {
-    const owner = key && ownerOf(key)
+    const owner = key && tenantOf(key)
     if (owner === undefined) return undefined
     let tenant = this.#byOwner.get(owner)
     if (tenant === undefined) {
@@ -71,7 +71,7 @@ export class Tenants {
 
   /** A region begins in its keyspace. One with TiDB's keys may begin before them, outside all keyspaces. */
   nameAt(regionStart: Uint8Array): string | undefined {
-    return (this.#byOwner.get(ownerOf(regionStart) ?? 'tidb') ?? this.#byOwner.get('tidb'))?.name
+    return (this.#byOwner.get(tenantOf(regionStart) ?? 'tidb') ?? this.#byOwner.get('tidb'))?.name
   }
 
   /** Call it after changing a tenant's totals. They reach the metrics in batches. */
@@ -128,11 +128,4 @@ export class Tenants {
     for (const [owner, { refreshedAt }] of this.#byOwner)
       if (now - refreshedAt > idleAfterMs) this.#byOwner.delete(owner)
   }
-}
-
-/** It runs for each request, so it allocates nothing. */
-function ownerOf(key: Uint8Array): KeyspaceOwner | undefined {
-  const mode = key[0]
-  if (mode === 0x6d || mode === 0x74) return 'tidb'
-  return (mode === 0x72 || mode === 0x78) && key.length >= 4 ? (key[1]! << 16) | (key[2]! << 8) | key[3]! : undefined
 }

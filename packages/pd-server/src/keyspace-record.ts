@@ -1,4 +1,4 @@
-import { maxKeyspaceId } from './keyspace-boundaries.ts'
+import { maxKeyspaceId } from '@stratakv/api-v2'
 import { isNonNegativeInteger } from './persisted-values.ts'
 
 /**

@@ -1,9 +1,10 @@
+import { maxKeyspaceId } from '@stratakv/api-v2'
 import { keyspaceLimitKeys } from '@stratakv/cluster-records'
 import type { Clock } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { isExactObject } from './argument-checks.ts'
 import { pdLimitError } from './errors.ts'
-import { keyspaceLabelRule, keyspaceLabelRuleId, maxKeyspaceId } from './keyspace-boundaries.ts'
+import { keyspaceLabelRule, keyspaceLabelRuleId } from './keyspace-boundaries.ts'
 import {
   invalidKeyspaceError,
   keyspaceConfigConflictError,

@@ -1,3 +1,5 @@
+import { keyModeOf } from '@stratakv/api-v2'
+import { modeRangeOf } from '@stratakv/api-v2/internal'
 import {
   type ApiVersion,
   type Clock,
@@ -378,11 +380,9 @@ function encodeScanBounds(startKey: Uint8Array, endKey: Uint8Array, reverse: boo
  * TiDB reads its DDL history with one.
  */
 function limitToTidbPrefix(range: Bounds, startKey: Uint8Array, reverse: boolean): Bounds {
-  const prefix = startKey[0]
-  if (prefix !== 0x6d && prefix !== 0x74) return range
-  return reverse
-    ? { start: encodeKey(Uint8Array.of(prefix)), end: range.end }
-    : { start: range.start, end: encodeKey(Uint8Array.of(prefix + 1)) }
+  if (keyModeOf(startKey) !== 'tidb') return range
+  const { start, end } = modeRangeOf(startKey)
+  return reverse ? { start: encodeKey(start), end: range.end } : { start: range.start, end: encodeKey(end) }
 }
 
 function isEmptyRange({ start, end }: Bounds): boolean {

@@ -1,3 +1,4 @@
+import { keyspacePrefix } from '@stratakv/api-v2'
 import { KeyspaceNotEnabledError } from '@stratakv/client'
 import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
 import { PdHttpClient } from '@stratakv/client/pd-http'
@@ -50,7 +51,7 @@ function abortTransactions(flags: LocksFlags): Promise<void> {
     await using client = await connectDataClient({ ...flags, keyspace: flags.abort! }).catch(async (error) => {
       if (!(error instanceof KeyspaceNotEnabledError)) throw error
       const { id } = await pd.callV2<{ id: number }>('GET', `/keyspaces/${flags.abort}`)
-      range = { prefix: Uint8Array.of(0x78, id >> 16, id >> 8, id) }
+      range = { prefix: keyspacePrefix('txn', id) }
       return connectDataClient({ ...flags, keyspace: '' })
     })
     const { resolvedCount } = await client.resolveLocksBefore(await client.timestamp(), range, { force: true })

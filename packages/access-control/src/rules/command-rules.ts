@@ -1,3 +1,4 @@
+import { keyspaceIdOfOwner, noOwner, ownerOfKey, ownerOfRange, tidbOwner } from '@stratakv/api-v2'
 import { operatorSources, type Role } from '@stratakv/cluster-records'
 import { emptyBytes, type MethodDefinition } from '@stratakv/core'
 import { regionToMessage, tikvMethods as tikv } from '@stratakv/proto'
@@ -5,18 +6,7 @@ import * as errorpb from '@stratakv/proto/errorpb'
 import { APIVersion, type Context, type RawCoprocessorRequest, ResolveLockResponse } from '@stratakv/proto/kvrpcpb'
 import { type Caller, type Level, level } from '../caller.ts'
 import { isKeyspaceRole } from '../grants.ts'
-import {
-  commonOwner,
-  noKeys,
-  noOwner,
-  type Owner,
-  ownerOfItems,
-  ownerOfKey,
-  ownerOfKeys,
-  ownerOfRange,
-  ownerOfRanges,
-  tidbOwner,
-} from '../key-owner.ts'
+import { commonOwner, noKeys, type Owner, ownerOfItems, ownerOfKeys, ownerOfRanges } from '../key-owner.ts'
 import { maskRegion, maskRegionError } from '../region-mask.ts'
 import type { OwnedRegion } from '../region-owners.ts'
 import { auditOthers, everyRole, type MethodRule, type Rule, rule, rules, type Verdict } from './rule.ts'
@@ -48,7 +38,7 @@ function clusterLevel(caller: Caller, owner: Owner, isUsedByGc: boolean): Level 
 
 export function describeOwner(owner: Owner): string {
   if (owner === tidbOwner) return "TiDB's keys"
-  return owner < 0 ? 'keys that are not all in one keyspace' : `keyspace ${owner & 0xff_ffff}`
+  return owner < 0 ? 'keys that are not all in one keyspace' : `keyspace ${keyspaceIdOfOwner(owner)}`
 }
 
 /**

@@ -1,9 +1,10 @@
+import { endBoundaryOf, ownerEndingAt, ownerOfKey, tidbOwner } from '@stratakv/api-v2'
 import { builtInGcServiceId, tenantServicePrefix } from '@stratakv/cluster-records'
 import { compareBytes, emptyBytes, physicalMs } from '@stratakv/core'
 import { keyspaceMethods as keyspaces, metaStorageMethods, pdMethods as pd } from '@stratakv/proto'
 import type { GetRegionRequest, GetRegionResponse, UpdateServiceGCSafePointRequest } from '@stratakv/proto/pdpb'
 import { type Caller, level } from '../caller.ts'
-import { boundaryOf, ownerOfKey, ownerOfKeys, prefixOf, tidbOwner } from '../key-owner.ts'
+import { ownerOfKeys } from '../key-owner.ts'
 import { maskRegion, maskRoute } from '../region-mask.ts'
 import { etcdRules } from './etcd-rules.ts'
 import { auditOthers, everyRole, type MethodRule, memberOnly, type Rule, rule, rules } from './rule.ts'
@@ -18,19 +19,14 @@ const outside = { denial: 'the key is not in one of its keyspaces' }
 /** A reverse scan looks up the end of its keyspace, or a key right before that with the same prefix. */
 function mayLookUp(key: Uint8Array, caller: Caller): boolean {
   if (!caller.isConfined || caller.levelOf(ownerOfKey(key)) > level.none) return true
-  const prefix = prefixOf(key)
-  return (
-    prefix > 0 &&
-    compareBytes(key, boundaryOf(prefix)) <= 0 &&
-    caller.levelOf(ownerOfKey(boundaryOf(prefix - 1))) > level.none
-  )
+  return caller.levelOf(ownerEndingAt(key)) > level.none
 }
 
 /** Ends a range at the end of the keyspace in which it starts. Returns `undefined` if that is not the caller's. */
 function confine<Range extends { startKey: Uint8Array; endKey: Uint8Array }>(range: Range, caller: Caller) {
   const owner = ownerOfKey(range.startKey)
   if (caller.levelOf(owner) === level.none) return undefined
-  const end = boundaryOf(owner + 1)
+  const end = endBoundaryOf(owner)
   const isInside = ownerOfKey(range.endKey) === owner && compareBytes(range.endKey, end) <= 0
   return isInside ? range : { ...range, endKey: end }
 }

@@ -1,3 +1,4 @@
+import { tenantRanges } from '@stratakv/api-v2'
 import { type Clock, type KeyRange, maxTimestamp, RpcStatusError, rpcStatus, type Timestamp } from '@stratakv/core'
 import { BackupError } from './backup-error.ts'
 import type { ProgressListener } from './backup-progress.ts'
@@ -6,7 +7,7 @@ import type { ChangeLogWriter } from './change-log.ts'
 import type { Cluster, ClusterHistory, HistoryBatch } from './cluster.ts'
 import { clip } from './key-ranges.ts'
 import { type MissingKeyspace, readPdMetadata } from './manifest.ts'
-import { liveRangesOf, mayOmitKeyspaces, rangesOfOwner } from './missing-keyspaces.ts'
+import { liveRangesOf, mayOmitKeyspaces } from './missing-keyspaces.ts'
 
 export interface CaptureDeps {
   readonly clock: Clock
@@ -92,7 +93,7 @@ async function findBlockers(
 
   const blockers: MissingKeyspace[] = []
   for (const { id: owner } of await cluster.keyspaces()) {
-    const ranges = rangesOfOwner(owner).flatMap((range) => clip(liveRangesOf(log), range))
+    const ranges = tenantRanges(owner).flatMap((range) => clip(liveRangesOf(log), range))
     // A feed also stalls while a region is unavailable, for which the backup waits.
     const isSuspect = ranges.length > 0 && (reason === 'unreadable' || (await history.isLocked(ranges, log.ts + 2n)))
     if (isSuspect && (await probe(ranges)) === reason) blockers.push({ owner, since: log.ts, reason })

@@ -1,4 +1,5 @@
 import { keyModeOf, keyspacePrefix } from '@stratakv/api-v2'
+import { modeRangeOf } from '@stratakv/api-v2/internal'
 import { ApiVersionMismatchError, type TikvClient } from '@stratakv/client'
 import { boundWithinPrefix } from '@stratakv/client/internal'
 import { type ApiVersionName, concatBytes, emptyBytes, type KeyRange } from '@stratakv/core'
@@ -38,8 +39,8 @@ export class KeyRoute {
 
   /** Like `clientRange`. With API V2, TiKV rejects a scan whose bounds have different first bytes. */
   scanRange({ start, end }: KeyRange): KeyRange {
-    const leavesMode = this.#prefix.length === 0 && end[0] !== start[0]
-    return this.clientRange({ start, end: leavesMode ? boundWithinPrefix(start.subarray(0, 1)) : end })
+    const leavesMode = this.#prefix.length === 0 && keyModeOf(end) !== keyModeOf(start)
+    return this.clientRange({ start, end: leavesMode ? boundWithinPrefix(modeRangeOf(start).start) : end })
   }
 
   backupKey(key: Uint8Array): Uint8Array {

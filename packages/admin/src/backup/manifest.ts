@@ -1,5 +1,4 @@
-import { keyModeOf } from '@stratakv/api-v2'
-import { maxKeyspaceId } from '@stratakv/api-v2/internal'
+import { keyModeOf, maxKeyspaceId } from '@stratakv/api-v2'
 import { grantRecords } from '@stratakv/cluster-records'
 import type { ApiVersionName, ClusterId, Random, StoreId, Timestamp } from '@stratakv/core'
 import { fromHex, toHex } from '@stratakv/core/internal'

@@ -1,4 +1,4 @@
-import { keyspaceRange } from '@stratakv/api-v2'
+import { tenantRanges } from '@stratakv/api-v2'
 import {
   BackoffExhaustedError,
   KeyLockedError,
@@ -11,15 +11,11 @@ import { BackupError } from './backup-error.ts'
 import { formatTimestamp } from './errors.ts'
 import { clip, gapsOf } from './key-ranges.ts'
 import type { Manifest, MissingKeyspace } from './manifest.ts'
-import { rangesOf, tidbRanges } from './scope.ts'
-
-export function rangesOfOwner(owner: MissingKeyspace['owner']): readonly KeyRange[] {
-  return owner === 'tidb' ? tidbRanges : [keyspaceRange('raw', owner), keyspaceRange('txn', owner)]
-}
+import { rangesOf } from './scope.ts'
 
 /** The parts of sorted `ranges` that are in no missing keyspace. */
 export function withoutMissing(ranges: readonly KeyRange[], missing: readonly MissingKeyspace[]): KeyRange[] {
-  const excluded = missing.flatMap(({ owner }) => rangesOfOwner(owner))
+  const excluded = missing.flatMap(({ owner }) => tenantRanges(owner))
   const kept = gapsOf(excluded.sort((left, right) => compareBytes(left.start, right.start)))
   return ranges.flatMap((range) => clip(kept, range))
 }

@@ -1,4 +1,5 @@
-import { keyspacePrefix } from '@stratakv/api-v2'
+import { keyModeRanges, keyspacePrefix } from '@stratakv/api-v2'
+import { keyspaceModes } from '@stratakv/api-v2/internal'
 import { type ApiVersionName, compareBytes, emptyBytes, InvalidArgumentError, type KeyRange } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
 import { allKeys, clip, contains, withPrefix } from './key-ranges.ts'
@@ -33,11 +34,11 @@ export interface Scope {
 }
 
 export const wholeCluster: Scope = { range: allKeys }
-export const tidbRanges = [0x6d, 0x74].map((byte) => withPrefix(Uint8Array.of(byte)))
+export const tidbRanges = keyModeRanges('tidb')
 
 /** The kinds of keys in a scope, in key order. API V1TTL has no transactions. */
 export function modesOf(apiVersion: ApiVersionName, { owner, mode }: Scope): BackupMode[] {
-  return (['raw', 'txn'] as const).filter(
+  return keyspaceModes.filter(
     (each) => (mode ?? each) === each && (each === 'raw' ? owner !== 'tidb' : apiVersion !== 'V1ttl'),
   )
 }
@@ -55,7 +56,7 @@ export function rangesOf(apiVersion: ApiVersionName, scope: Scope): KeyRange[] {
   if (owner === 'tidb') return tidb.map((each) => withPrefix(tidbPrefix(apiVersion), each))
   if (owner !== undefined || apiVersion !== 'V2')
     return modes.map((mode) => withPrefix(keyspacePrefix(mode, owner ?? 0), range))
-  const keyspaces = modes.map((mode) => withPrefix(keyspacePrefix(mode, 0).subarray(0, 1)))
+  const keyspaces = modes.flatMap((mode) => keyModeRanges(mode))
   return [...tidb, ...keyspaces].sort((left, right) => compareBytes(left.start, right.start))
 }
 

@@ -1,4 +1,4 @@
-import { keyModeOf } from '@stratakv/api-v2'
+import { keyModeOf, tenantRanges } from '@stratakv/api-v2'
 import { BackoffExhaustedError } from '@stratakv/client'
 import {
   type Checksum,
@@ -36,7 +36,7 @@ import {
   readPdMetadata,
   writeManifest,
 } from './manifest.ts'
-import { isDataError, liveRangesOf, mayOmitKeyspaces, rangesOfOwner } from './missing-keyspaces.ts'
+import { isDataError, liveRangesOf, mayOmitKeyspaces } from './missing-keyspaces.ts'
 import type { Pair } from './pair-checksum.ts'
 import { modesOf, rangesOf, type Scope } from './scope.ts'
 
@@ -419,7 +419,7 @@ class BackupTask {
     }
 
     for (const owner of [...(await cluster.keyspaces()).map(({ id }) => id), 'tidb' as const]) {
-      const [own] = clip(rangesOfOwner(owner), { start, end: range.end })
+      const [own] = clip(tenantRanges(owner), { start, end: range.end })
       if (own === undefined) continue
       for (const unnamed of clip([range], { start, end: own.start })) yield* cluster.scan({ range: unnamed, ts })
       start = own.end

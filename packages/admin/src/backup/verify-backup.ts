@@ -1,4 +1,5 @@
-import { keyModeOf, keyspacePrefix } from '@stratakv/api-v2'
+import { keyModeOf, keyspaceIdOfOwner, keyspacePrefix } from '@stratakv/api-v2'
+import { modeRangeOf, prefixNumberOf } from '@stratakv/api-v2/internal'
 import { type Clock, compareBytes, type KeyRange, physicalMs } from '@stratakv/core'
 import type { BackupChain } from './backup-chain.ts'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
@@ -40,15 +41,13 @@ export interface VerifiedChain extends BackupChain {
 
 /** Returns the same number for all keys of one {@link KeyGroup}. */
 export function groupIdOf(key: Uint8Array): number {
-  const mode = key[0]!
-  return mode === 0x6d || mode === 0x74 ? 0 : (mode << 24) | (key[1]! << 16) | (key[2]! << 8) | key[3]!
+  return keyModeOf(key) === 'tidb' ? 0 : prefixNumberOf(key)
 }
 
 function groupOf(key: Uint8Array): KeyGroup {
   const mode = keyModeOf(key)
-  if (mode !== 'raw' && mode !== 'txn')
-    return { owner: 'tidb', mode: 'txn', range: withPrefix(key.subarray(0, 1)), canExpire: false }
-  const owner = groupIdOf(key) & 0xff_ffff
+  if (mode !== 'raw' && mode !== 'txn') return { owner: 'tidb', mode: 'txn', range: modeRangeOf(key), canExpire: false }
+  const owner = keyspaceIdOfOwner(prefixNumberOf(key))!
   return { owner, mode, range: withPrefix(keyspacePrefix(mode, owner)), canExpire: false }
 }
 

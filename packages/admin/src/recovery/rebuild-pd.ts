@@ -1,6 +1,6 @@
 import { copyFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
-import { maxKeyspaceId } from '@stratakv/api-v2/internal'
+import { maxKeyspaceId } from '@stratakv/api-v2'
 import {
   type ApiVersionName,
   type ClusterId,

@@ -1,5 +1,13 @@
-import { keyModeOf, keyspacePrefix, keyspaceRange, splitKeyspaceKey, v1, v1Ttl, v2 } from '@stratakv/api-v2'
-import { maxKeyspaceId } from '@stratakv/api-v2/internal'
+import {
+  keyModeOf,
+  keyModeRanges,
+  keyspacePrefix,
+  keyspaceRange,
+  splitKeyspaceKey,
+  v1,
+  v1Ttl,
+  v2,
+} from '@stratakv/api-v2'
 import {
   type ColumnFamily,
   compareBytes,
@@ -68,7 +76,7 @@ export async function keyspacesWithData(reader: EngineReader): Promise<Keyspace[
   ] as const) {
     const cursor = reader.iterate(cf, {
       lowerBound: keyspacePrefix(mode, 0),
-      upperBound: keyspaceRange(mode, maxKeyspaceId).end.subarray(0, 1),
+      upperBound: keyModeRanges(mode)[0]!.end,
     })
     try {
       for (let found = await cursor.seekToFirst(); found; ) {

@@ -1,5 +1,4 @@
-import { type KeyspaceMode, keyspacePrefix, keyspaceRange } from '@stratakv/api-v2'
-import { maxKeyspaceId } from '@stratakv/api-v2/internal'
+import { type KeyspaceMode, keyspacePrefix, keyspaceRange, maxKeyspaceId } from '@stratakv/api-v2'
 import { compareBytes, emptyBytes, type Region } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import { decodeBytes, encodeBytes } from '@stratakv/wasm'

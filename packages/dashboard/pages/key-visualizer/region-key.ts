@@ -1,3 +1,4 @@
+import { keyspacePrefixBytes, splitKeyspaceKey } from '@stratakv/api-v2'
 import { formatKey, isTupleKey } from '../../src/internal.ts'
 
 /** A region boundary key, decoded for display. */
@@ -21,15 +22,12 @@ export function decodeRegionKey(hex: string): RegionKey {
   const encoded = Uint8Array.from(hex.match(/../g) ?? [], (digits) => Number.parseInt(digits, 16))
   const decoded = decodeMemcomparable(encoded)
   const key = decoded ?? encoded
-  // An API V1 user key may also start with `r` or `x`. To avoid mistaking it for an API V2 key, also require the next
-  // byte to be zero. That byte is the high byte of the keyspace ID, which is zero for IDs below 65,536.
-  const isV2 = decoded !== undefined && key.length >= 4 && (key[0] === 0x72 || key[0] === 0x78) && key[1] === 0
-  if (!isV2) return { keyspace: undefined, mode: undefined, text: formatUserKey(key) }
-  return {
-    keyspace: (key[2]! << 8) | key[3]!,
-    mode: key[0] === 0x72 ? 'raw' : 'txn',
-    text: formatUserKey(key.subarray(4)),
-  }
+  const parts = decoded && splitKeyspaceKey(decoded)
+  // A key of API V1, such as `row1`, may also start with a mode byte. Unlike such text, the prefix of every keyspace with
+  // an ID below two million contains a control character.
+  const isText = key.subarray(0, keyspacePrefixBytes).every((byte) => byte >= 0x20)
+  if (parts === undefined || isText) return { keyspace: undefined, mode: undefined, text: formatUserKey(key) }
+  return { keyspace: parts.keyspaceId, mode: parts.mode, text: formatUserKey(parts.userKey) }
 }
 
 /** Formats a boundary on one line, such as `users/17` or `keyspace 3: users/17`. */

@@ -1,4 +1,4 @@
-import { type KeyMode, keyModeOf } from '@stratakv/api-v2'
+import { type KeyMode, keyModeOf, keyModeRanges } from '@stratakv/api-v2'
 import {
   type ChangeCapture,
   ChangeFeedError,
@@ -311,8 +311,8 @@ function toKeyMode({ kvApi, startKey }: cdcpb.ChangeDataRequest): KeyMode {
  * all keyspaces.
  */
 function overlapsTidbKeys({ start, end }: KeyRange): boolean {
-  return [0x6d, 0x74].some(
-    (byte) => (start[0] ?? 0) <= byte && (end.length === 0 || compareBytes(Uint8Array.of(byte), end) < 0),
+  return keyModeRanges('tidb').some(
+    (tidb) => compareBytes(start, tidb.end) < 0 && (end.length === 0 || compareBytes(tidb.start, end) < 0),
   )
 }
 
