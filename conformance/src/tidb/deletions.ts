@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { describeBackup, restoreCluster } from '@stratakv/admin'
+import { keyModeRanges } from '@stratakv/api-v2'
 import { createClient, type TikvClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
 import { backupSource } from '@stratakv/cluster-records'
@@ -199,8 +200,8 @@ async function digest(v1: TikvClient, v2: TikvClient, at?: Timestamp): Promise<S
   const scans = {
     meta: () => tidb.scan({ prefix: 'm' }),
     tables: () => tidb.scan({ prefix: 't' }),
-    raw: () => v2.raw.scan({ prefix: 'r' }),
-    txn: () => keyspaces.scan({ prefix: 'x' }),
+    raw: () => v2.raw.scan({ prefix: keyModeRanges('raw')[0]!.start }),
+    txn: () => keyspaces.scan({ prefix: keyModeRanges('txn')[0]!.start }),
   }
   const digests: Record<string, string> = {}
   for (const [kind, scan] of Object.entries(scans)) {

@@ -1,3 +1,4 @@
+import { keyspacePrefixBytes } from '@stratakv/api-v2'
 import type { WriteAdmission } from '@stratakv/core'
 import type { PartFactory } from '@stratakv/server'
 
@@ -11,8 +12,8 @@ const burstMs = 1000
 export function tenantRateLimit(limits: Readonly<Record<string, number>>): PartFactory<WriteAdmission> {
   return async ({ createDefault, clock, config }) => {
     const next = await createDefault()
-    // In API V2, a key starts with a mode byte and a three-byte keyspace ID.
-    const offset = config.current['storage.api-version'] === 2 ? 4 : 0
+    // In API V2, a key starts with the prefix of its keyspace.
+    const offset = config.current['storage.api-version'] === 2 ? keyspacePrefixBytes : 0
     const tenants = Object.entries(limits).map(([prefix, bytesPerSecond]) => {
       if (!(bytesPerSecond > 0)) throw new RangeError(`the limit of ${prefix} must be positive`)
       // `paidUntil` is the time at which the tenant's rate will have covered all its writes so far.
