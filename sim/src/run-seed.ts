@@ -1,5 +1,6 @@
 import { writeSync } from 'node:fs'
 import { inspect } from 'node:util'
+import { apiVersionNamed } from '@stratakv/api-v2'
 import {
   FileIoError,
   GiB,
@@ -166,7 +167,8 @@ async function simulate(
     )
   }
   // Open the keyspace, as the first API V2 client would. PD then splits regions at the keyspace boundaries.
-  if (cluster.apiVersion === 'V2') await clock.settle(cluster.pd.keyspace(simulatedKeyspace.name), startupTimeoutMs)
+  if (apiVersionNamed(cluster.apiVersion).hasKeyspaces)
+    await clock.settle(cluster.pd.keyspace(simulatedKeyspace.name), startupTimeoutMs)
   await waitUntilNoProblem(cluster, startupTimeoutMs, () => findReplicaMismatch(cluster))
   for (const feature of features) await feature.prepare?.(context)
   const firstClient = cluster.addClient()

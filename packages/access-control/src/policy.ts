@@ -1,3 +1,4 @@
+import { apiVersionNamed } from '@stratakv/api-v2'
 import { accessModeRecord, accessRecordsPrefix, apiVersionRecord, grantRecords } from '@stratakv/cluster-records'
 import type { Clock, ClusterRecords, Logger, Timer } from '@stratakv/core'
 import { Caller } from './caller.ts'
@@ -24,7 +25,7 @@ export async function readPolicy(records: ClusterRecords): Promise<Policy> {
   const version = (storedVersion && apiVersionRecord.tryDecode(storedVersion.text)) ?? 'V2'
   return {
     mode: mode && (accessModeRecord.tryDecode(mode.text) ?? 'enforce'),
-    hasKeyspaces: version === 'V2',
+    hasKeyspaces: apiVersionNamed(version)?.hasKeyspaces ?? true,
     grants: new Map(grants.map(({ name, text }) => [grantRecords.idOf(name), text])),
   }
 }

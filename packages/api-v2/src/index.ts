@@ -32,3 +32,4 @@ export {
 export { v1 } from './v1.ts'
 export { v1Ttl } from './v1-ttl.ts'
 export { v2 } from './v2.ts'
+export { apiVersionNamed } from './version-names.ts'

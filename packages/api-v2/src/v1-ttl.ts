@@ -29,6 +29,8 @@ export function v1Ttl(): ApiVersion {
   }
   return {
     name: 'V1ttl',
+    hasKeyspaces: false,
+    hasTransactions: false,
     hasTtl: true,
     checkKeys: check,
     checkRanges: check,

@@ -23,6 +23,8 @@ import { v1ColumnFamily } from './v1-column-family.ts'
 export function v1(): ApiVersion {
   return {
     name: 'V1',
+    hasKeyspaces: false,
+    hasTransactions: true,
     hasTtl: false,
     checkKeys: (requestVersion, _kind, command) => checkVersion(requestVersion, command),
     checkRanges: (requestVersion, _kind, command) => checkVersion(requestVersion, command),

@@ -30,6 +30,8 @@ const timestampBytes = 8
 export function v2(): ApiVersion {
   return {
     name: 'V2',
+    hasKeyspaces: true,
+    hasTransactions: true,
     hasTtl: true,
     rawVersions,
 

@@ -1,3 +1,4 @@
+import { apiVersionNamed } from '@stratakv/api-v2'
 import { parseRejection } from '@stratakv/cluster-records'
 import { type RegionId, type RpcStatusError, StrataError } from '@stratakv/core'
 import { errorMessage, isError, toHex } from '@stratakv/core/internal'
@@ -221,12 +222,12 @@ export class ApiVersionMismatchError extends ClientError {
   readonly text: string
 
   constructor(storageVersion: string, text: string) {
-    const advice =
-      storageVersion === 'V2'
-        ? "the cluster uses API V2: connect with a keyspace, such as { keyspace: 'DEFAULT' }, or --keyspace DEFAULT on the command line"
-        : storageVersion === 'V1ttl'
-          ? 'the cluster uses API V1ttl, which has neither keyspaces nor transactions: use the raw API without the keyspace option'
-          : `the cluster uses API ${storageVersion}, which has no keyspaces: connect without the keyspace option`
+    const format = apiVersionNamed(storageVersion)
+    const advice = format?.hasKeyspaces
+      ? "the cluster uses API V2: connect with a keyspace, such as { keyspace: 'DEFAULT' }, or --keyspace DEFAULT on the command line"
+      : format?.hasTransactions === false
+        ? 'the cluster uses API V1ttl, which has neither keyspaces nor transactions: use the raw API without the keyspace option'
+        : `the cluster uses API ${storageVersion}, which has no keyspaces: connect without the keyspace option`
     super(`${advice}. Server error: ${text}`)
     this.storageVersion = storageVersion
     this.text = text

@@ -1,3 +1,4 @@
+import { apiVersionNamed } from '@stratakv/api-v2'
 import { chain, equalBytes, type Histogram, type KeyRange, type MaybePromise, type Telemetry } from '@stratakv/core'
 import { type Check, checkArgument, toHex, withDefaults } from '@stratakv/core/internal'
 import { tikvMethods } from '@stratakv/proto'
@@ -420,7 +421,8 @@ export class RawClient {
     const context = kvrpcpb.Context.create({ apiVersion: kvrpcpb.APIVersion.V2 })
     const response = await this.#deps.requests.callKey(scope, command, key, { context, key, cf: '' })
     const version = apiVersionMismatch(response.error)?.storageVersion
-    if (version === 'V1') throw new ServerError(kinds.getKeyTtl.name, 'ttl is not enabled: set storage.enable-ttl')
+    if (version !== undefined && apiVersionNamed(version)?.hasTtl === false)
+      throw new ServerError(kinds.getKeyTtl.name, 'ttl is not enabled: set storage.enable-ttl')
     if (version === undefined) throwIfServerError(kinds.getKeyTtl, response)
     this.#isTtlEnabled = true
   }

@@ -67,6 +67,8 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
     it('reports its name and capabilities', () => {
       const version = options.create()
       expect(version.name).toBe(supports.name)
+      expect(version.hasKeyspaces).toBe(kinds.some((kind) => supports.accepts[kind].includes(2)))
+      expect(version.hasTransactions).toBe(supports.accepts.txn.length > 0)
       expect(version.hasTtl).toBe(supports.hasTtl)
       expect(version.rawVersions !== undefined).toBe(supports.hasVersions)
     })

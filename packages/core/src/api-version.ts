@@ -42,7 +42,12 @@ export interface RawVersionFormat {
 
 /** The key and value encoding of one API version, and its request validation. All methods are pure. */
 export interface ApiVersion {
+  /** For messages and stored records. To decide what to do, test a capability below. */
   readonly name: ApiVersionName
+  /** True if the store accepts API V2 requests, whose keys have the layout that `@stratakv/api-v2` defines. */
+  readonly hasKeyspaces: boolean
+  /** True if the store accepts transactional commands. */
+  readonly hasTransactions: boolean
   /** True if raw values can have a TTL. */
   readonly hasTtl: boolean
   /** Omitted if raw keys are not versioned, so that each write overwrites the previous value. */

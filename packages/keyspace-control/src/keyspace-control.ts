@@ -63,7 +63,7 @@ export function keyspaceControl(): Module<KeyspaceControl | undefined> {
           for (const name of ['rawGet', 'kvGet'] as const)
             if (path === tikvMethods[name].path) Object.assign(reads, { [name]: next })
           const metered = meteredCommands.get(path)
-          if (metered === undefined || (store !== undefined && store.apiVersion.name !== 'V2')) return next
+          if (metered === undefined || (store !== undefined && !store.apiVersion.hasKeyspaces)) return next
           return control({ clock, tenants, scheduler, reads }, metered as MeteredCommand<CommandRequest>, next)
         },
       })

@@ -1,3 +1,4 @@
+import { apiVersionNamed } from '@stratakv/api-v2'
 import { ApiVersionMismatchError, type TikvClient } from '@stratakv/client'
 import type { ConnectOptions } from '@stratakv/client/grpc'
 import { InvalidArgumentError } from '@stratakv/core'
@@ -130,8 +131,8 @@ async function connectToCluster(url: string, options: OpenOptions['client']): Pr
   }
 
   return connectAndRead(keyspace).catch((error) => {
-    if (keyspace !== undefined || !(error instanceof ApiVersionMismatchError) || error.storageVersion !== 'V2')
-      throw error
+    const hasKeyspaces = error instanceof ApiVersionMismatchError && apiVersionNamed(error.storageVersion)?.hasKeyspaces
+    if (keyspace !== undefined || !hasKeyspaces) throw error
     return connectAndRead('DEFAULT')
   })
 }

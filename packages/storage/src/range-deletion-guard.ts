@@ -63,7 +63,8 @@ export class RangeDeletionGuard {
 
   async #needsHistory(deletion: GuardedDeletion): Promise<boolean> {
     // API V1TTL has no versions.
-    if (this.#deps.apiVersion.name === 'V1ttl') return false
+    const { hasTransactions, rawVersions } = this.#deps.apiVersion
+    if (!hasTransactions && rawVersions === undefined) return false
     return isHistoryNeeded(this.#deps.readers, deletion)
   }
 }

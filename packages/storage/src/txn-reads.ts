@@ -158,7 +158,7 @@ export class TxnReads {
     const { apiVersion, concurrency, commandCounter } = this.#deps
     commandCounter('scan')
     const requested = encodeScanBounds(startKey, endKey, reverse)
-    const isTidbOnV2 = apiVersion.name === 'V2' && (context.apiVersion ?? 0) === 0
+    const isTidbOnV2 = apiVersion.hasKeyspaces && (context.apiVersion ?? 0) === 0
     const range = isTidbOnV2 && endKey.length === 0 ? limitToTidbPrefix(requested, startKey, reverse) : requested
     apiVersion.checkRanges(context.apiVersion ?? 0, 'txn', 'scan', [range])
     const view = readView(version, context)

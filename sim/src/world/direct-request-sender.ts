@@ -1,4 +1,4 @@
-import { keyspaceKey } from '@stratakv/api-v2'
+import { apiVersionNamed, keyspaceKey } from '@stratakv/api-v2'
 import { type MethodDefinition, type Rpc, RpcStatusError } from '@stratakv/core'
 import { APIVersion, Context } from '@stratakv/proto/kvrpcpb'
 import { Peer } from '@stratakv/proto/metapb'
@@ -21,7 +21,7 @@ export class DirectRequestSender {
   /** Encodes a key for a request, adding the keyspace prefix in API V2. */
   encodeKey(text: string): Uint8Array {
     const key = new TextEncoder().encode(text)
-    return this.#cluster.apiVersion === 'V2' ? keyspaceKey('txn', simulatedKeyspace.id, key) : key
+    return apiVersionNamed(this.#cluster.apiVersion).hasKeyspaces ? keyspaceKey('txn', simulatedKeyspace.id, key) : key
   }
 
   /** Resolves to `undefined` after a region error or a network error. */
@@ -37,7 +37,7 @@ export class DirectRequestSender {
       regionId: region.id,
       regionEpoch: region.epoch,
       peer: Peer.create({ id: leader.id, storeId: leader.storeId }),
-      apiVersion: apiVersion === 'V2' ? APIVersion.V2 : APIVersion.V1,
+      apiVersion: apiVersionNamed(apiVersion).hasKeyspaces ? APIVersion.V2 : APIVersion.V1,
     })
     try {
       const { address } = this.#cluster.machineOf(leader.storeId)!

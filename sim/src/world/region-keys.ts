@@ -1,4 +1,4 @@
-import { type KeyspaceMode, keyspaceKey } from '@stratakv/api-v2'
+import { apiVersionNamed, type KeyspaceMode, keyspaceKey } from '@stratakv/api-v2'
 import type { ClientKeyspace, ClientOptions } from '@stratakv/client'
 import type { ApiVersionName } from '@stratakv/core'
 import { encodeBytes } from '@stratakv/wasm'
@@ -8,13 +8,13 @@ export const simulatedKeyspace: ClientKeyspace = { id: 0, name: 'DEFAULT' }
 
 /** Returns the client options for an API version. */
 export function clientOptionsOf(apiVersion: ApiVersionName): ClientOptions {
-  return apiVersion === 'V2' ? { keyspace: simulatedKeyspace } : {}
+  return apiVersionNamed(apiVersion).hasKeyspaces ? { keyspace: simulatedKeyspace } : {}
 }
 
 /** Encodes a user key in the form used for region lookups. */
 export function regionKey(apiVersion: ApiVersionName, mode: KeyspaceMode, text: string): Uint8Array {
   const key = new TextEncoder().encode(text)
-  if (apiVersion === 'V2') return encodeBytes(keyspaceKey(mode, simulatedKeyspace.id, key))
+  if (apiVersionNamed(apiVersion).hasKeyspaces) return encodeBytes(keyspaceKey(mode, simulatedKeyspace.id, key))
   return mode === 'raw' ? key : encodeBytes(key)
 }
 
@@ -23,5 +23,5 @@ export function regionKey(apiVersion: ApiVersionName, mode: KeyspaceMode, text: 
  * raw key, regardless of `mode`. Such a key is not memcomparable-encoded.
  */
 export function boundaryKey(apiVersion: ApiVersionName, mode: KeyspaceMode, text: string): Uint8Array {
-  return regionKey(apiVersion, apiVersion === 'V2' ? mode : 'raw', text)
+  return regionKey(apiVersion, apiVersionNamed(apiVersion).hasKeyspaces ? mode : 'raw', text)
 }

@@ -1,5 +1,6 @@
 import { tmpdir } from 'node:os'
 import { types } from 'node:util'
+import { apiVersionNamed } from '@stratakv/api-v2'
 import { BackoffExhaustedError } from '@stratakv/client'
 import {
   type ApiVersionName,
@@ -286,7 +287,7 @@ function checkRawOptions(options: BackupOptions, apiVersion: ApiVersionName, sco
     ['at'],
     'raw keys, which cannot be read in the past: select only transactional keys',
   )
-  const isRawV1 = apiVersion !== 'V2' && !modes.includes('txn')
+  const isRawV1 = !apiVersionNamed(apiVersion).rawVersions && !modes.includes('txn')
   rejectOptions(options, isRawV1, ['retainSeconds'], 'raw keys of API V1, which no backup can continue')
   rejectOptions(options, isRawV1 && options.consistent === true, ['consistent'], 'raw keys of API V1')
 }
@@ -338,7 +339,9 @@ export async function restoreCluster(
 
   // An embedded database would not see the keys of another keyspace.
   const ownKeyspace =
-    'embedded' in origin.cluster && connection.cluster.apiVersion === 'V2' ? 'DEFAULT' : origin.keyspace
+    'embedded' in origin.cluster && apiVersionNamed(connection.cluster.apiVersion).hasKeyspaces
+      ? 'DEFAULT'
+      : origin.keyspace
   const temporary = { fs: system.fs, directory: tmpdir() }
   return await restoreBackup(
     { ...system, fs: storage.fs, temporary, cluster: connection.cluster, identities, onProgress },

@@ -1,3 +1,4 @@
+import { apiVersionNamed } from '@stratakv/api-v2'
 import { type RawPair, UndeterminedCommitError, UndeterminedError, WriteTooLargeError } from '@stratakv/client'
 import {
   type ApiVersionName,
@@ -53,7 +54,7 @@ export class ClientCluster implements RestoreCluster {
   }
 
   async keyspaces(): Promise<readonly Keyspace[]> {
-    return this.apiVersion === 'V2' ? this.#deps.catalog.list() : []
+    return apiVersionNamed(this.apiVersion).hasKeyspaces ? this.#deps.catalog.list() : []
   }
 
   putKeyspace(keyspace: Keyspace): Promise<void> {
@@ -83,7 +84,7 @@ export class ClientCluster implements RestoreCluster {
 
   async *scan(request: ScanRequest): AsyncGenerator<readonly Pair[], void, void> {
     const route = new KeyRoute(this.#deps.clients, this.apiVersion, request.range.start)
-    const canExpire = route.mode === 'raw' && request.withExpiry !== false && this.apiVersion !== 'V1'
+    const canExpire = route.mode === 'raw' && request.withExpiry !== false && apiVersionNamed(this.apiVersion).hasTtl
     const expiryClient = { raw: route.client.raw, unixSeconds: () => this.unixSeconds() }
     for await (const batch of scanBatches(route, request)) {
       const pairs = canExpire ? await withExpiry(expiryClient, batch) : batch

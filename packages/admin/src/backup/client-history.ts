@@ -1,3 +1,4 @@
+import { apiVersionNamed } from '@stratakv/api-v2'
 import { CallRejectedError, ChangesExpiredError, ChangesUnavailableError } from '@stratakv/client'
 import {
   type BackupMarks,
@@ -192,7 +193,7 @@ export class ClientHistory implements ClusterHistory {
     // With API V1, only the deletions of transactional keys are recorded.
     const stored = ranges.flatMap((range) => {
       const route = new KeyRoute(clients, apiVersion, range.start)
-      return route.mode === 'raw' && apiVersion !== 'V2' ? [] : [route.clientRange(range)]
+      return route.mode === 'raw' && !apiVersionNamed(apiVersion).rawVersions ? [] : [route.clientRange(range)]
     })
     for (const [storeId, { deletions }] of recorded) {
       const removal = removed.get(storeId)

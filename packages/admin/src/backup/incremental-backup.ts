@@ -1,4 +1,4 @@
-import { keyModeOf } from '@stratakv/api-v2'
+import { apiVersionNamed, keyModeOf } from '@stratakv/api-v2'
 import { type ChainLink, checkFilesExist, readLink } from './backup-chain.ts'
 import { BackupError } from './backup-error.ts'
 import { referenceTo } from './backup-location.ts'
@@ -109,13 +109,14 @@ export async function takeIncrementalBackup(deps: IncrementalDeps, task: Increme
 async function capturedScope({ cluster }: IncrementalDeps, scope: Scope, parent?: ChainLink): Promise<Scope> {
   const { apiVersion } = cluster
   const [range] = rangesOf(apiVersion, scope).filter(({ start }) => keyModeOf(start) === 'raw')
-  if (apiVersion === 'V2' || range === undefined) return scope
+  const { rawVersions, hasTransactions } = apiVersionNamed(apiVersion)
+  if (rawVersions !== undefined || range === undefined) return scope
   const hasRawKeys = async () => {
     if (parent !== undefined) return parent.full?.files.some(({ firstKey }) => keyModeOf(firstKey) === 'raw')
     for await (const pairs of cluster.scan({ range })) if (pairs.length > 0) return true
     return false
   }
-  if (apiVersion === 'V1' && scope.mode === undefined && !(await hasRawKeys())) return { ...scope, mode: 'txn' }
+  if (hasTransactions && scope.mode === undefined && !(await hasRawKeys())) return { ...scope, mode: 'txn' }
   throw changesNotCapturedError(
     'raw keys have timestamps only in API V2. Take full backups of them, and pass --txn to leave them out here',
   )
@@ -144,7 +145,9 @@ async function prepareLog(deps: IncrementalDeps, options: IncrementalTaskOptions
   if (since === undefined) {
     const { full, log, latest } = await readLink(fs, directory)
     // With API V1, the log has only the transactional keys of the full backup.
-    const isNarrowed = log === undefined && latest.apiVersion === 'V1' && latest.scope.mode === undefined
+    const { rawVersions, hasTransactions } = apiVersionNamed(latest.apiVersion)
+    const isNarrowed =
+      log === undefined && hasTransactions && rawVersions === undefined && latest.scope.mode === undefined
     requireContinuation(directory, isNarrowed ? { ...latest, scope: { ...latest.scope, mode: 'txn' } } : latest)
     checkSameEncryption(directory, latest, requested)
     if (at !== undefined && at !== full?.ts) throw backupResumeError(directory, 'timestamp', `${full?.ts}`, `${at}`)

@@ -1,4 +1,4 @@
-import { keyModeOf, keyspacePrefix } from '@stratakv/api-v2'
+import { apiVersionNamed, keyModeOf, keyspacePrefix } from '@stratakv/api-v2'
 import { modeRangeOf } from '@stratakv/api-v2/internal'
 import { ApiVersionMismatchError, type TikvClient } from '@stratakv/client'
 import { boundWithinPrefix } from '@stratakv/client/internal'
@@ -23,9 +23,10 @@ export class KeyRoute {
   /** The route of all keys that have the first byte of `key`. */
   constructor(clients: Clients, apiVersion: ApiVersionName, key: Uint8Array) {
     const keyMode = keyModeOf(key)
-    this.client = apiVersion === 'V2' && keyMode !== 'tidb' ? clients.v2 : clients.v1
+    const { hasKeyspaces } = apiVersionNamed(apiVersion)
+    this.client = hasKeyspaces && keyMode !== 'tidb' ? clients.v2 : clients.v1
     this.mode = keyMode === 'raw' ? 'raw' : 'txn'
-    this.#prefix = apiVersion === 'V2' ? emptyBytes : keyspacePrefix(this.mode, 0)
+    this.#prefix = hasKeyspaces ? emptyBytes : keyspacePrefix(this.mode, 0)
   }
 
   clientKey(key: Uint8Array): Uint8Array {
@@ -57,8 +58,8 @@ export async function detectApiVersion({ v1 }: Pick<Clients, 'v1'>): Promise<Api
     await (await v1.snapshot({ isolation: 'rc' })).get(Uint8Array.of(0))
     return 'V1'
   } catch (error) {
-    const version = error instanceof ApiVersionMismatchError ? error.storageVersion : undefined
-    if (version === 'V2' || version === 'V1ttl') return version
+    const version = error instanceof ApiVersionMismatchError ? apiVersionNamed(error.storageVersion) : undefined
+    if (version !== undefined) return version.name
     throw error
   }
 }

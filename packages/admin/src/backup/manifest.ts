@@ -1,4 +1,4 @@
-import { keyModeOf, maxKeyspaceId } from '@stratakv/api-v2'
+import { apiVersionNamed, keyModeOf, maxKeyspaceId } from '@stratakv/api-v2'
 import { grantRecords } from '@stratakv/cluster-records'
 import type { ApiVersionName, ClusterId, Random, StoreId, Timestamp } from '@stratakv/core'
 import { fromHex, toHex } from '@stratakv/core/internal'
@@ -120,7 +120,7 @@ export function totalChecksum(manifest: Pick<Manifest, 'files'>): PairChecksum {
 export function isSnapshot({ consistent, apiVersion, scope, files }: Manifest): boolean {
   const hasRawKeys =
     modesOf(apiVersion, scope).includes('raw') && keyModeOf(files[0]?.firstKey ?? Uint8Array.of()) === 'raw'
-  return consistent && (apiVersion === 'V2' || !hasRawKeys)
+  return consistent && (apiVersionNamed(apiVersion).rawVersions !== undefined || !hasRawKeys)
 }
 
 /** The first difference in the data that two backups cover. */

@@ -1,4 +1,4 @@
-import { tenantRanges } from '@stratakv/api-v2'
+import { apiVersionNamed, tenantRanges } from '@stratakv/api-v2'
 import {
   BackoffExhaustedError,
   KeyLockedError,
@@ -27,7 +27,7 @@ export function liveRangesOf({ apiVersion, scope, missing }: Manifest): KeyRange
 
 /** A backup of one keyspace fails instead, because nothing would be left of it. */
 export function mayOmitKeyspaces({ apiVersion, scope }: Manifest): boolean {
-  return apiVersion === 'V2' && scope.owner === undefined
+  return apiVersionNamed(apiVersion).hasKeyspaces && scope.owner === undefined
 }
 
 /** True if a read has failed because of the keys themselves, and not because the cluster is unavailable. */

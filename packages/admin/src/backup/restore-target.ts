@@ -1,4 +1,4 @@
-import { keyspacePrefix } from '@stratakv/api-v2'
+import { apiVersionNamed, keyspacePrefix } from '@stratakv/api-v2'
 import { type ApiVersionName, compareBytes, emptyBytes, InvalidArgumentError, type KeyRange } from '@stratakv/core'
 import type { Keyspace } from './cluster.ts'
 import { restoreTargetError } from './errors.ts'
@@ -63,16 +63,17 @@ export function placeKeys(source: RestoreSource, target: RestoreTarget): Placeme
 function placeAllKeys(source: RestoreSource, target: RestoreTarget): Placement {
   const { apiVersion, scope } = source
   const { into } = target
+  const targetFormat = apiVersionNamed(target.apiVersion)
   const ranges = rangesOf(apiVersion, scope)
   const groups = source.groups.filter(({ range }) => clip(ranges, range).length > 0)
-  if (into !== undefined && target.apiVersion !== 'V2')
+  if (into !== undefined && !targetFormat.hasKeyspaces)
     throw new InvalidArgumentError('options.into', `does not apply: the cluster has API ${target.apiVersion}`)
-  if (target.apiVersion === 'V1' && groups.some(({ canExpire }) => canExpire))
+  if (!targetFormat.hasTtl && groups.some(({ canExpire }) => canExpire))
     throw restoreTargetError('it has values with TTLs, which need storage.enable-ttl or API V2')
-  if (target.apiVersion === 'V1ttl' && groups.some(({ mode }) => mode === 'txn'))
+  if (!targetFormat.hasTransactions && groups.some(({ mode }) => mode === 'txn'))
     throw restoreTargetError('it has transactional keys, which API V1TTL does not support. Pass --raw')
-  const isWhole = apiVersion === 'V2' && scope.owner === undefined
-  if (isWhole && target.apiVersion === 'V2' && into === undefined) return placeCluster(source, target)
+  const isWhole = apiVersionNamed(apiVersion).hasKeyspaces && scope.owner === undefined
+  if (isWhole && targetFormat.hasKeyspaces && into === undefined) return placeCluster(source, target)
 
   const owners = new Set(groups.map(({ owner }) => owner))
   if (isWhole && owners.size > 1)
@@ -81,12 +82,12 @@ function placeAllKeys(source: RestoreSource, target: RestoreTarget): Placement {
   if (owner === 'tidb') {
     if (into !== undefined) throw new InvalidArgumentError('options.into', "does not apply to TiDB's keys")
     const prefixes = [tidbPrefix(apiVersion), tidbPrefix(target.apiVersion)] as const
-    const tidb = target.apiVersion === 'V1ttl' ? [] : clip(tidbRanges, scope.range)
+    const tidb = targetFormat.hasTransactions ? clip(tidbRanges, scope.range) : []
     return { segments: tidb.map((range) => segmentOf(...prefixes, range)), keyspaces: [] }
   }
-  const keyspaces = target.apiVersion === 'V2' ? assignIds([targetKeyspace(source, owner, into)], target) : []
+  const keyspaces = targetFormat.hasKeyspaces ? assignIds([targetKeyspace(source, owner, into)], target) : []
   const segments = modesOf(apiVersion, scope)
-    .filter((mode) => mode === 'raw' || target.apiVersion !== 'V1ttl')
+    .filter((mode) => mode === 'raw' || targetFormat.hasTransactions)
     .map((mode) => segmentOf(keyspacePrefix(mode, owner), keyspacePrefix(mode, keyspaces[0]?.id ?? 0), scope.range))
   return { segments, keyspaces }
 }
@@ -115,7 +116,7 @@ function placeCluster(source: RestoreSource, target: RestoreTarget): Placement {
 
   const segments: Segment[] = []
   const moved: KeyRange[] = []
-  for (const mode of modesOf('V2', scope)) {
+  for (const mode of modesOf(source.apiVersion, scope)) {
     const prefix = (id: number) => keyspacePrefix(mode, id)
     for (const { from, to } of moves) segments.push(segmentOf(prefix(from), prefix(to), scope.range))
     for (const id of vacated)
@@ -124,7 +125,7 @@ function placeCluster(source: RestoreSource, target: RestoreTarget): Placement {
   }
 
   const unmoved = gapsOf(moved.sort((left, right) => compareBytes(left.start, right.start)))
-  for (const range of rangesOf('V2', scope))
+  for (const range of rangesOf(source.apiVersion, scope))
     segments.push(...clip(unmoved, range).map((each) => segmentOf(emptyBytes, emptyBytes, each)))
 
   segments.sort((left, right) => compareBytes(left.source?.start ?? emptyBytes, right.source?.start ?? emptyBytes))

@@ -1,4 +1,4 @@
-import { keyModeRanges, keyspacePrefix } from '@stratakv/api-v2'
+import { apiVersionNamed, keyModeRanges, keyspacePrefix } from '@stratakv/api-v2'
 import { keyspaceModes } from '@stratakv/api-v2/internal'
 import { type ApiVersionName, compareBytes, emptyBytes, InvalidArgumentError, type KeyRange } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
@@ -39,13 +39,14 @@ export const tidbRanges = keyModeRanges('tidb')
 /** The kinds of keys in a scope, in key order. API V1TTL has no transactions. */
 export function modesOf(apiVersion: ApiVersionName, { owner, mode }: Scope): BackupMode[] {
   return keyspaceModes.filter(
-    (each) => (mode ?? each) === each && (each === 'raw' ? owner !== 'tidb' : apiVersion !== 'V1ttl'),
+    (each) =>
+      (mode ?? each) === each && (each === 'raw' ? owner !== 'tidb' : apiVersionNamed(apiVersion).hasTransactions),
   )
 }
 
 /** What a backup puts in front of TiDB's keys. */
 export function tidbPrefix(apiVersion: ApiVersionName): Uint8Array {
-  return apiVersion === 'V2' ? emptyBytes : keyspacePrefix('txn', 0)
+  return apiVersionNamed(apiVersion).hasKeyspaces ? emptyBytes : keyspacePrefix('txn', 0)
 }
 
 /** The keys of a scope as a backup has them, in key order. The keys of each range have the same first byte. */
@@ -54,7 +55,7 @@ export function rangesOf(apiVersion: ApiVersionName, scope: Scope): KeyRange[] {
   const modes = modesOf(apiVersion, scope)
   const tidb = modes.includes('txn') ? clip(tidbRanges, range) : []
   if (owner === 'tidb') return tidb.map((each) => withPrefix(tidbPrefix(apiVersion), each))
-  if (owner !== undefined || apiVersion !== 'V2')
+  if (owner !== undefined || !apiVersionNamed(apiVersion).hasKeyspaces)
     return modes.map((mode) => withPrefix(keyspacePrefix(mode, owner ?? 0), range))
   const keyspaces = modes.flatMap((mode) => keyModeRanges(mode))
   return [...tidb, ...keyspaces].sort((left, right) => compareBytes(left.start, right.start))
@@ -75,7 +76,7 @@ export function selectScope({ name, apiVersion, scope, keyspaces }: ScopeSource,
   const reject = (option: string, reason: string) => new InvalidArgumentError(`options.${option}`, reason)
   let owner = tidb ? 'tidb' : scope.owner
   if (keyspace !== undefined) {
-    if (apiVersion !== 'V2')
+    if (!apiVersionNamed(apiVersion).hasKeyspaces)
       throw reject('keyspace', `does not apply: ${name} has API ${apiVersion}, without keyspaces`)
     owner = keyspaces.find((each) => each.name === keyspace)?.id
     const names = keyspaces.map((each) => each.name).join(', ') || 'none'
@@ -83,7 +84,7 @@ export function selectScope({ name, apiVersion, scope, keyspaces }: ScopeSource,
   }
   const { start = emptyBytes, end = emptyBytes } = selection.range ?? scope.range
   const selected = { owner, mode, range: { start, end } }
-  if (owner === undefined && apiVersion === 'V2' && start.length + end.length > 0)
+  if (owner === undefined && apiVersionNamed(apiVersion).hasKeyspaces && start.length + end.length > 0)
     throw reject('range', 'needs options.keyspace or options.tidb with API V2')
   if (!covers(scope, selected) || rangesOf(apiVersion, selected).length === 0)
     throw new InvalidArgumentError('options', `select keys that ${name} does not have`)
@@ -113,8 +114,8 @@ export function omissionsOf({ apiVersion, scope, keyspaces }: Omit<ScopeSource, 
     omissions.push(`all keyspaces other than ${name}`, "TiDB's keys")
   }
   if (mode === 'txn' && owner !== 'tidb') omissions.push('raw keys')
-  if (mode === 'raw' && apiVersion !== 'V1ttl') omissions.push('transactional keys')
-  if (mode !== 'txn' && owner === undefined && apiVersion !== 'V2')
+  if (mode === 'raw' && apiVersionNamed(apiVersion).hasTransactions) omissions.push('transactional keys')
+  if (mode !== 'txn' && owner === undefined && !apiVersionNamed(apiVersion).hasKeyspaces)
     omissions.push('raw keys outside the default column family')
   if (!contains(range, allKeys)) omissions.push(`keys outside ${formatRange(range)}`)
   return omissions

@@ -1,4 +1,4 @@
-import { keyModeOf, tenantRanges } from '@stratakv/api-v2'
+import { apiVersionNamed, keyModeOf, tenantRanges } from '@stratakv/api-v2'
 import { BackoffExhaustedError } from '@stratakv/client'
 import {
   type Checksum,
@@ -122,7 +122,13 @@ async function checkRawSnapshotIsPossible(
   { scope, consistent = true }: BackupTaskOptions,
 ) {
   const range = rangesOf(cluster.apiVersion, scope).find(({ start }) => keyModeOf(start) === 'raw')
-  if (!consistent || cluster.apiVersion !== 'V2' || range === undefined || !(await history?.isTikv())) return
+  if (
+    !consistent ||
+    !apiVersionNamed(cluster.apiVersion).rawVersions ||
+    range === undefined ||
+    !(await history?.isTikv())
+  )
+    return
   for await (const pairs of cluster.scan({ range, withExpiry: false }))
     if (pairs.length > 0)
       throw changesNotCapturedError(
@@ -197,7 +203,10 @@ async function findIntactFiles(
 async function createFullManifest(deps: BackupDeps, options: BackupTaskOptions): Promise<Manifest> {
   const manifest = await createManifest(deps, options)
   const { apiVersion, scope, consistent, ts } = manifest
-  const needsLog = apiVersion === 'V2' && modesOf(apiVersion, scope).includes('raw') && deps.history !== undefined
+  const needsLog =
+    apiVersionNamed(apiVersion).rawVersions !== undefined &&
+    modesOf(apiVersion, scope).includes('raw') &&
+    deps.history !== undefined
   return needsLog && consistent ? { ...manifest, since: ts } : manifest
 }
 

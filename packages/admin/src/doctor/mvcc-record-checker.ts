@@ -1,4 +1,4 @@
-import { keyModeOf } from '@stratakv/api-v2'
+import { apiVersionNamed, keyModeOf } from '@stratakv/api-v2'
 import {
   type ApiVersionName,
   compareBytes,
@@ -72,7 +72,7 @@ export class MvccRecordChecker {
   async run(): Promise<RecordCounts> {
     const locks = this.#scan('lock', (key, value) => ({ key, ts: 0n, record: decodeLock(value) }))
     const writes = this.#scan('write', (key, value) => ({ ...splitVersionedKey(key), record: decodeWrite(value) }))
-    const hasRawVersions = this.#apiVersion === 'V2'
+    const hasRawVersions = apiVersionNamed(this.#apiVersion).rawVersions !== undefined
     // With API V2, RawKV keys also end in a timestamp, like the keys of transactional values. Skip them, because they
     // have no lock or write records.
     const values = this.#scan('default', (key) =>

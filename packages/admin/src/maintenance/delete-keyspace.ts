@@ -1,4 +1,4 @@
-import { keyspaceRange } from '@stratakv/api-v2'
+import { apiVersionNamed, keyspaceRange } from '@stratakv/api-v2'
 import { firstKeyFrom } from '@stratakv/client/internal'
 import { backupSource, keyspaceDeletionRecords } from '@stratakv/cluster-records'
 import { compareBytes, InvalidArgumentError, type KeyRange, RpcStatusError, rpcStatus, sleep } from '@stratakv/core'
@@ -48,7 +48,7 @@ export async function deleteKeyspace(cluster: RemoteCluster, name: string): Prom
   await record.replace(records, 0, name)
 
   // With API V1, a keyspace has no keys, and those with its prefix belong to somebody else.
-  if ((await detectApiVersion({ v1: client })) === 'V2') {
+  if (apiVersionNamed(await detectApiVersion({ v1: client })).hasKeyspaces) {
     // Once it is archived, nobody can enable it while its keys are being deleted.
     await advanceTo('archived')
     if (keyspace.state !== 'tombstone') await sleep(clock, stateDelayMs)

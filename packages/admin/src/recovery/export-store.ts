@@ -1,3 +1,4 @@
+import { apiVersionNamed } from '@stratakv/api-v2'
 import type { ApiVersionName, ClusterId, KeyRange, StoreId } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { dataSnapshot, loadRegions } from '@stratakv/raftstore'
@@ -82,7 +83,7 @@ export async function exportStore(
     const held = rangesOf(regions)
     const reader = dataSnapshot(engine)
     try {
-      const keyspaces = apiVersion === 'V2' ? await keyspacesWithData(reader) : []
+      const keyspaces = apiVersionNamed(apiVersion).hasKeyspaces ? await keyspacesWithData(reader) : []
       const locks = await decideLocks(reader, held)
       const isConfirmed = await options.confirm({
         clusterId,

@@ -1,12 +1,10 @@
 import {
+  apiVersionNamed,
   keyModeOf,
   keyModeRanges,
   keyspacePrefix,
   keyspaceRange,
   splitKeyspaceKey,
-  v1,
-  v1Ttl,
-  v2,
 } from '@stratakv/api-v2'
 import {
   type ColumnFamily,
@@ -167,7 +165,8 @@ export interface StoreSourceOptions {
 /** Presents a stopped store to the backup writer as a cluster that never changes. */
 export function storeSource({ clusterId, storeId, apiVersion }: StoppedStore, options: StoreSourceOptions): Cluster {
   const { reader, keyspaces, locks, nowUnixSeconds } = options
-  const version = { V1: v1, V1ttl: v1Ttl, V2: v2 }[apiVersion]()
+  const version = apiVersionNamed(apiVersion)
+  const mixesRawAndTxnKeys = version.hasTransactions && !version.hasKeyspaces
 
   async function* rawPairs(ranges: readonly KeyRange[]): AsyncGenerator<Pair> {
     let previousKey: Uint8Array | undefined
@@ -176,7 +175,7 @@ export function storeSource({ clusterId, storeId, apiVersion }: StoppedStore, op
       // The newest version comes first.
       if (previousKey !== undefined && equalBytes(key, previousKey)) continue
       previousKey = Uint8Array.from(key)
-      if (apiVersion === 'V1' && (await isTxnValue(reader, previousKey))) continue
+      if (mixesRawAndTxnKeys && (await isTxnValue(reader, previousKey))) continue
       const found = version.decodeRawValue(Uint8Array.from(entry.value), nowUnixSeconds)
       if (found === undefined) continue
       const userKey = version.rawVersions ? decodeKey(previousKey) : previousKey
@@ -214,7 +213,7 @@ export function storeSource({ clusterId, storeId, apiVersion }: StoppedStore, op
     updateServiceSafePoint: async () => 0n,
     async *scan({ range }) {
       const isRaw = keyModeOf(range.start) === 'raw'
-      const prefix = apiVersion === 'V2' ? emptyBytes : keyspacePrefix(isRaw ? 'raw' : 'txn', 0)
+      const prefix = version.hasKeyspaces ? emptyBytes : keyspacePrefix(isRaw ? 'raw' : 'txn', 0)
       const toStored = (bound: Uint8Array) => {
         const key = bound.subarray(prefix.length)
         return key.length > 0 && (!isRaw || version.rawVersions !== undefined) ? encodeKey(key) : key

@@ -3,7 +3,7 @@ import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { deserialize, serialize } from 'node:v8'
 import { crc32 } from 'node:zlib'
-import { keyModeOf, keyspaceRange, splitKeyspaceKey } from '@stratakv/api-v2'
+import { apiVersionNamed, keyModeOf, keyspaceRange, splitKeyspaceKey } from '@stratakv/api-v2'
 import {
   type ApiVersionName,
   compareBytes,
@@ -130,12 +130,13 @@ const firstSpecialTimestamp = 2n ** 63n - 1n
 
 async function surveyStore(store: StoppedStore): Promise<StoreSurvey> {
   const { engine, clusterId, storeId, apiVersion, committedRegions: regions } = store
-  const keyspaceIds = new Set(apiVersion === 'V2' ? regions.flatMap(keyspaceOfRegion) : [])
+  const { hasKeyspaces } = apiVersionNamed(apiVersion)
+  const keyspaceIds = new Set(hasKeyspaces ? regions.flatMap(keyspaceOfRegion) : [])
   let highest = 0n
   let highestKey = emptyBytes
 
   // Before API V2, the default column family has no timestamp that a lock or write record does not have too.
-  for (const cf of apiVersion === 'V2' ? (['lock', 'write', 'default'] as const) : (['lock', 'write'] as const)) {
+  for (const cf of hasKeyspaces ? (['lock', 'write', 'default'] as const) : (['lock', 'write'] as const)) {
     const cursor = engine.iterate(cf, { lowerBound: dataMinKey, upperBound: dataMaxKey, keysOnly: cf === 'default' })
     try {
       for (let found = await cursor.seekToFirst(); found; found = await cursor.next()) {
@@ -149,7 +150,7 @@ async function surveyStore(store: StoppedStore): Promise<StoreSurvey> {
             highest = each
             highestKey = userKey
           }
-          const keyspace = apiVersion === 'V2' ? splitKeyspaceKey(userKey) : undefined
+          const keyspace = hasKeyspaces ? splitKeyspaceKey(userKey) : undefined
           if (keyspace !== undefined) keyspaceIds.add(keyspace.keyspaceId)
         } catch (error) {
           // With API V1, raw clients can store any bytes in these column families.

@@ -1,3 +1,4 @@
+import { apiVersionNamed } from '@stratakv/api-v2'
 import { fromHex } from '@stratakv/core/internal'
 import { describeIndexKey, formatKey } from '../../src/internal.ts'
 import { type Polled, usePolled } from '../data/polled.ts'
@@ -35,7 +36,10 @@ function DataBrowser() {
   return (
     <>
       <section class="panel" aria-label="Search">
-        <KeySearch view={view} hasKeyspaces={keys.value?.api_version === 'V2' || view.keyspace !== ''} />
+        <KeySearch
+          view={view}
+          hasKeyspaces={apiVersionNamed(keys.value?.api_version ?? '')?.hasKeyspaces || view.keyspace !== ''}
+        />
         <p class="muted">
           A key or prefix is a tuple, such as <code>["users",42]</code>, or a string. In a string, escape a binary byte
           as <code>\x00</code>, and a backslash as <code>\\</code>.

@@ -1,11 +1,11 @@
-import { type ApiVersionName, KeyModeError, type KeyRange, type Region, type RegionId } from '@stratakv/core'
+import { type ApiVersion, KeyModeError, type KeyRange, type Region, type RegionId } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { CommandHandler, CommandInterceptors } from '@stratakv/server'
 import type { ReportRule, strictRules } from './rules.ts'
 
 export interface CommandRulesDeps {
   readonly report: ReportRule
-  apiVersion(): ApiVersionName
+  apiVersion(): ApiVersion
   regionById(id: RegionId): Region | undefined
 }
 
@@ -17,10 +17,12 @@ interface Bounds {
 /** Responds as TiKV would. Where TiKV would crash or write something else than was requested, the request is rejected. */
 export function commandRules({ report, apiVersion, regionById }: CommandRulesDeps): CommandInterceptors {
   const rangeError = (command: string, ranges: readonly Bounds[]) => {
-    const invalid = apiVersion() === 'V2' ? ranges.map(toRange).find((range) => !hasOneMode(command, range)) : undefined
+    const invalid = apiVersion().hasKeyspaces
+      ? ranges.map(toRange).find((range) => !hasOneMode(command, range))
+      : undefined
     if (invalid === undefined) return undefined
     report('range-mode', command)
-    return new KeyModeError(command, 'V2', invalid).message
+    return new KeyModeError(command, apiVersion().name, invalid).message
   }
   const rejectIf =
     <Req>(rule: keyof typeof strictRules, command: string, applies: (request: Req) => boolean) =>
@@ -70,7 +72,7 @@ export function commandRules({ report, apiVersion, regionById }: CommandRulesDep
     rawGetKeyTTL: rejectIf<kvrpcpb.RawGetKeyTTLRequest>(
       'ttl-disabled',
       'raw_get_key_ttl',
-      ({ context }) => apiVersion() === 'V1' && !context?.apiVersion,
+      ({ context }) => !apiVersion().hasTtl && !context?.apiVersion,
     ),
     unsafeDestroyRange: rejectIf<kvrpcpb.UnsafeDestroyRangeRequest>(
       'unbounded-destroy',

@@ -71,7 +71,7 @@ export function strictMode(): Module<StrictMode> {
       node.beforeStart((opened) => {
         store = opened
       })
-      const apiVersion = () => store.apiVersion.name
+      const apiVersion = () => store.apiVersion
 
       node.disableExtensions()
       node.intercept({
@@ -82,7 +82,7 @@ export function strictMode(): Module<StrictMode> {
           if (next.style !== 'stream' || !(isMultiplexed || next.method.path === changeDataMethods.eventFeed.path))
             return next
           const wrap = (feed: Feed) =>
-            withFeedRules(feed, { report, isMultiplexed, hasKeyspaces: apiVersion() === 'V2' })
+            withFeedRules(feed, { report, isMultiplexed, hasKeyspaces: apiVersion().hasKeyspaces })
           return streaming(next.method, (feed) => next.handle(wrap(feed as Feed)))
         },
         pdHttp: (next) => (request) =>

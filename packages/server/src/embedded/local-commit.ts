@@ -19,7 +19,7 @@ const timeoutMs = 30_000
 
 /** Commits directly in the scheduler of a store that has all regions, and no module that intercepts commands. */
 export function localCommit(store: InternalStore): LocalCommit {
-  const prefix = store.apiVersion.name === 'V2' ? keyspacePrefix('txn', 0) : undefined
+  const prefix = store.apiVersion.hasKeyspaces ? keyspacePrefix('txn', 0) : undefined
   let regions: readonly Region[] | undefined
   let hasWarned = false
   const warnOfHang = () => {

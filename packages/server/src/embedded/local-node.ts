@@ -158,7 +158,7 @@ export class LocalNode {
     this.#listener = listener
     this.store = store
 
-    const [clusterId, hasKeyspaces] = [`${store.clusterId}`, store.apiVersion.name === 'V2']
+    const [clusterId, hasKeyspaces] = [`${store.clusterId}`, store.apiVersion.hasKeyspaces]
     const { pid } = process
     const engine = node.engineImplementation.name
     this.greeting = {

@@ -13,7 +13,7 @@ type Keyspace = Pick<KeyspaceResponse, 'name' | 'state' | 'config'>
 /** Warns once about each keyspace whose limits or state this store ignores, because it lacks `keyspaceControl()`. */
 export function watchUnenforcedLimits(runtime: NodeRuntime, store: Store): void {
   const { context, modules, options, parts, pd, stack, closing } = runtime
-  if (store.apiVersion.name !== 'V2' || modules.has('keyspace-control')) return
+  if (!store.apiVersion.hasKeyspaces || modules.has('keyspace-control')) return
   // Behind a custom network or PD, there may be no HTTP API.
   const hasPdHttp = parts.rpc === undefined && parts.placementDriver === undefined
   if (!hasPdHttp && pd.leader === undefined) return

@@ -136,7 +136,9 @@ const partChecks: { readonly [Name in keyof Parts]-?: Check } = {
   flowControl: is.implementing('WriteAdmission', 'admit', 'charge', 'refund'),
   lockTable: is.implementing('MemoryLockTable', 'forRegion', 'removeRange', 'locks'),
   waiterManager: is.implementing('WaiterManager', 'wait', 'release'),
-  apiVersion: is.implementing('ApiVersion', 'checkKeys', 'encodeRawKey'),
+  apiVersion: (value) =>
+    is.implementing('ApiVersion', 'checkKeys', 'encodeRawKey')(value) ??
+    is.having({ hasKeyspaces: is.boolean, hasTransactions: is.boolean, hasTtl: is.boolean })(value),
   transport: is.implementing('Transport', 'send', 'close'),
   placementDriver: is.placementDriver,
   rpc: is.rpc,

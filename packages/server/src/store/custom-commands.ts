@@ -81,7 +81,7 @@ async function resolveKey(
   const encoded = kind === 'raw' ? apiVersion.encodeRawKey(key) : encodeKey(key)
   if (!keyInRange(encoded, region.startKey, region.endKey)) throw new KeyNotInRegionError(encoded, region)
 
-  if (apiVersion.name !== 'V2') return { key: new Uint8Array(key), client: store.client }
+  if (!apiVersion.hasKeyspaces) return { key: new Uint8Array(key), client: store.client }
   const parts = splitKeyspaceKey(key)
   if (parts === undefined) throw new InvalidArgumentError('ranges', 'must be in a keyspace')
   const client = await store.keyspaceById({ id: parts.keyspaceId, name: context?.keyspaceName ?? '' })

@@ -1,7 +1,7 @@
 import { type ClientKeyspace, type ClientOptions, createClient, type TikvClient } from '@stratakv/client'
 import { findKeyspace, originOf, withOrigin } from '@stratakv/client/internal'
 import {
-  type ApiVersionName,
+  type ApiVersion,
   type Clock,
   InProcessServers,
   InvalidArgumentError,
@@ -22,7 +22,7 @@ export interface EmbeddedClientDeps {
   readonly random: Random
   readonly telemetry: Telemetry
   readonly placementDriver: PlacementDriver
-  readonly apiVersion: ApiVersionName
+  readonly apiVersion: ApiVersion
   /** The RPC client for other stores. */
   readonly remoteRpc: Rpc
 }
@@ -72,17 +72,17 @@ export class EmbeddedClient {
 
   /** Returns the client for the node's API version. With API V2, it uses the `DEFAULT` keyspace. */
   get(): TikvClient {
-    return this.#getClient(this.#deps.apiVersion === 'V2' ? defaultKeyspace : undefined)
+    return this.#getClient(this.#deps.apiVersion.hasKeyspaces ? defaultKeyspace : undefined)
   }
 
   /** @throws SERVER_KEYSPACES_DISABLED, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD client */
   async keyspace(name: string): Promise<TikvClient> {
     checkArgument('name', name, is.nonEmptyString)
     const { apiVersion } = this.#deps
-    if (apiVersion !== 'V2')
+    if (!apiVersion.hasKeyspaces)
       throw new ConfigError(
         'SERVER_KEYSPACES_DISABLED',
-        `API ${apiVersion} has no keyspaces: set storage.api-version to 2 in a new cluster, and restore a backup into it (docs/guides/api-v2-migration.md)`,
+        `API ${apiVersion.name} has no keyspaces: set storage.api-version to 2 in a new cluster, and restore a backup into it (docs/guides/api-v2-migration.md)`,
       )
     return this.#getClient(await findKeyspace(this.#deps.placementDriver, name))
   }

@@ -92,7 +92,7 @@ export async function joinStore(
   const generation = records && (await StoreGeneration.open({ ...generationDeps, records }))
   // TiKV's clients and tools read these from `/config`.
   context.config.resolve({
-    'storage.api-version': apiVersion.name === 'V2' ? 2 : 1,
+    'storage.api-version': apiVersion.hasKeyspaces ? 2 : 1,
     'storage.enable-ttl': apiVersion.hasTtl,
   })
 

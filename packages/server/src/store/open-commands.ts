@@ -42,7 +42,7 @@ export async function openCommands(
   let storage: Storage | undefined
   stack.defer(() => storage?.close())
   const { admission, flowController } = await openAdmission(runtime, raft.engine)
-  const lockDeps = { clock, telemetry, placementDriver, rpc, hasKeyspaces: apiVersion.name === 'V2' }
+  const lockDeps = { clock, telemetry, placementDriver, rpc, hasKeyspaces: apiVersion.hasKeyspaces }
   const { waiterManager, lockManager } = await openLockWaits(runtime, raft.raftStore, lockDeps)
 
   const safePointGuard = stack.use(new SafePointGuard({ clock, placementDriver }, () => config.current['gc.life-time']))
@@ -89,7 +89,7 @@ function openRangeDeletionGuard(
   const safePointServices = async () => (pdHttp ? fetchSafePointServices(pdHttp) : [])
   const deleter = runtime.stack.use(
     new KeyDeleter({
-      hasKeyspaces: apiVersion.name === 'V2',
+      hasKeyspaces: apiVersion.hasKeyspaces,
       createClient: (keyspace) => client.create({ keyspace, requestSource: rangeDeletionSource }),
     }),
   )

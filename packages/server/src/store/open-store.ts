@@ -54,7 +54,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
   stack.defer(deps.closePorts)
   limitShutdownTime(runtime, raftStore)
 
-  const clientDeps = { ...context, placementDriver, apiVersion: joined.apiVersion.name, remoteRpc: rpc }
+  const clientDeps = { ...context, placementDriver, apiVersion: joined.apiVersion, remoteRpc: rpc }
   const client = new EmbeddedClient(clientDeps, joined.description.address)
   const commands = await openCommands(runtime, deps, joined, replication, client)
   health.observe(commands.flowController)

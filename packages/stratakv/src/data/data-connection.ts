@@ -1,3 +1,4 @@
+import { apiVersionNamed } from '@stratakv/api-v2'
 import { ApiVersionMismatchError, type TikvClient } from '@stratakv/client'
 import { type ConnectOptions, connect } from '@stratakv/client/grpc'
 import { systemClock } from '@stratakv/core'
@@ -60,8 +61,9 @@ async function connectToKeyspace(flags: DataFlags, options: ConnectOptions): Pro
   } catch (error) {
     await client.close()
     if (!(error instanceof ApiVersionMismatchError)) throw error
-    if (error.storageVersion === 'V2') return connectTo('DEFAULT')
-    if (error.storageVersion !== 'V1ttl') throw error
+    const format = apiVersionNamed(error.storageVersion)
+    if (format?.hasKeyspaces) return connectTo('DEFAULT')
+    if (format === undefined || format.hasTransactions) throw error
     throw new CommandError(
       'STRATAKV_FLAG_CONFLICT',
       'the cluster uses API V1TTL, which has no transactional keys: use --raw',

@@ -1,4 +1,5 @@
 import { type PdRebuildPlan, rebuildPd, writeSurvey } from '@stratakv/admin'
+import { apiVersionNamed } from '@stratakv/api-v2'
 import { physicalMs } from '@stratakv/core'
 import { Command, Option } from 'commander'
 import { flagValueError, parseIntegerFlag } from '../flag-value.ts'
@@ -104,6 +105,7 @@ function describePlan(plan: PdRebuildPlan): RecoveryPlan {
     warnings.push(`Stores ${missingStores.join(', ')} have replicas but were not read. Add survivors with --from.`)
   if (apiVersions.length > 1)
     warnings.push(`The stores have recorded different API versions (${apiVersions.join(', ')}): see the runbook.`)
-  else if (apiVersions[0] === 'V2') changes.push('The stores use API V2, and keep it.')
+  else if (apiVersions.some((name) => apiVersionNamed(name).hasKeyspaces))
+    changes.push('The stores use API V2, and keep it.')
   return { changes, losses, warnings }
 }

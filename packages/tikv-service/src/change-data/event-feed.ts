@@ -177,7 +177,7 @@ export class EventFeed {
         requestId,
         epoch: { confVer: regionEpoch?.confVer ?? 0, version: regionEpoch?.version ?? 0 },
         checkpoint: request.checkpointTs,
-        mode: this.#deps.apiVersion.name === 'V2' ? toKeyMode(request) : 'transactional',
+        mode: this.#deps.apiVersion.hasKeyspaces ? toKeyMode(request) : 'transactional',
         range: requestedRange(request),
         includeOldValues: request.extraOp === ExtraOp.ReadOldValue,
         lowLatency: this.#lowLatency,
@@ -194,10 +194,10 @@ export class EventFeed {
     const requestClusterId = header?.clusterId ?? 0n
     if (this.#features?.sendsClusterId && requestClusterId !== clusterId)
       return new WrongClusterError(clusterId, requestClusterId)
-    if (kvApi !== KvApi.TiDB && (apiVersion.name !== 'V2' || kvApiNames[kvApi] === undefined)) {
+    if (kvApi !== KvApi.TiDB && (!apiVersion.hasKeyspaces || kvApiNames[kvApi] === undefined)) {
       return new UnsupportedKvApiError(kvApiNames[kvApi] ?? `API ${kvApi}`)
     }
-    if (apiVersion.name === 'V2' && toKeyMode(request) === 'tidb' && !overlapsTidbKeys(requestedRange(request))) {
+    if (apiVersion.hasKeyspaces && toKeyMode(request) === 'tidb' && !overlapsTidbKeys(requestedRange(request))) {
       return new UnsupportedKvApiError("API V1 keys outside TiDB's key ranges")
     }
     const existing = this.#subscriptions.get(subscriptionKey(request))
