@@ -219,7 +219,7 @@ try {
       consumer.runPrograms([importing(entries), ...programs]),
     ),
     check(`the tests of ${composingExamples.join(', ')}`, () => consumer.runExampleTests(tested).then(() => [])),
-    check(`the sources of ${outsideModules.join(' and ')}, built outside against public entry points`, async () => {
+    check(`the sources of ${outsideModules.join(', ')}, built outside against public entry points`, async () => {
       const directory = join(into, 'outsider')
       const outsider = new Consumer(directory)
       // `re2js` is the coprocessor's own dependency.

@@ -1,9 +1,9 @@
-// Shows that the module interface is complete: two of our own modules are built as an outsider would have to build them.
+// Shows that the module interface is complete: three of our own modules are built as an outsider would have to build them.
 import { cp, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isOurs, publicEntryPoints, root } from '../release/workspace.mjs'
 
-export const outsideModules = ['coprocessor', 'access-control']
+export const outsideModules = ['coprocessor', 'access-control', 'keyspace-control']
 
 const program = `
   import assert from 'node:assert/strict'
@@ -16,6 +16,7 @@ const program = `
   import { defaultModules, StorageNode } from '@stratakv/server'
   import { accessControl } from './access-control/index.ts'
   import { coprocessor } from './coprocessor/index.ts'
+  import { keyspaceControl } from './keyspace-control/index.ts'
 
   const tls = (name: string) => ({ caPath: 'tls/ca.pem', certPath: \`tls/\${name}.pem\`, keyPath: \`tls/\${name}.key\` })
   await using node = await StorageNode.open({
@@ -46,6 +47,16 @@ const program = `
   }))
   assert.equal(response.otherError, '')
   assert.equal(Number(ChecksumResponse.decode(response.data).totalKvs), 1)
+
+  await using shared = await StorageNode.open({
+    modules: [...defaultModules(), keyspaceControl()],
+    config: { 'storage.engine': 'memory' },
+  })
+  await shared.store.pdHttp.callV2('POST', '/keyspaces', { name: 'shop', config: { 'stratakv.size-quota': '1000' } })
+  const shop = await shared.keyspace('shop')
+  await shop.raw.put('a', 'x'.repeat(1000))
+  await assert.rejects(shop.raw.put('b', 'x'), /keyspace shop has reached its size quota/)
+  await shared.raw.put('b', 'another keyspace')
 `
 
 /** Copies the sources of the modules to `directory`, where `consumer` is, compiles them and runs them. @returns the failures */

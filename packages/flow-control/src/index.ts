@@ -12,6 +12,7 @@ export {
   type FlowControllerOptions,
   type RecordedFlowAction,
 } from './controller/flow-controller.ts'
+export { type AcquireResult, WriteRateLimiter, type WriteRateLimiterOptions } from './controller/write-rate-limiter.ts'
 export {
   type FlowAction,
   type FlowDecision,

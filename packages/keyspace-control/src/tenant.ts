@@ -1,9 +1,8 @@
 import type { TenantId } from '@stratakv/api-v2'
-import { fetchKeyspaceSize } from '@stratakv/client/internal/pd-http'
-import { type PdHttpClient, PdHttpStatusError } from '@stratakv/client/pd-http'
+import { fetchKeyspaceSize, type PdHttpClient, PdHttpStatusError } from '@stratakv/client/pd-http'
 import { keyspaceLimitKeys } from '@stratakv/cluster-records'
 import type { Clock, Instant, Logger } from '@stratakv/core'
-import { WriteRateLimiter } from '@stratakv/flow-control/internal'
+import { WriteRateLimiter } from '@stratakv/flow-control'
 import { Share } from './fair-scheduler.ts'
 
 export interface TenantDeps {

@@ -1,6 +1,6 @@
 import { deleteKeyspace } from '@stratakv/admin'
-import { fetchKeyspaceSize, type KeyspaceResponse, listKeyspaces } from '@stratakv/client/internal/pd-http'
-import { PdHttpClient, type PdStores } from '@stratakv/client/pd-http'
+import { type KeyspaceResponse, listKeyspaces } from '@stratakv/client/internal/pd-http'
+import { fetchKeyspaceSize, PdHttpClient, type PdStores } from '@stratakv/client/pd-http'
 import { grantRecords, keyspaceLimitKeys } from '@stratakv/cluster-records'
 import { KiB } from '@stratakv/core'
 import { Command } from 'commander'

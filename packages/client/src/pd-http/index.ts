@@ -5,6 +5,7 @@
  */
 
 export type { HttpClientResponse, HttpRequestOptions } from './http-request.ts'
+export { fetchKeyspaceSize } from './keyspace-size.ts'
 export {
   type HttpTransport,
   PdHttpClient,

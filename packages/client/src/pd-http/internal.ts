@@ -11,6 +11,5 @@ export type {
 export { DrainWatcher } from './drain-watcher.ts'
 export { sendHttpRequest } from './http-request.ts'
 export { type KeyspaceResponse, listKeyspaces } from './keyspace-list.ts'
-export { fetchKeyspaceSize } from './keyspace-size.ts'
 export { fetchSafePointServices } from './safe-point-services.ts'
 export { getStoreDrain, type PdRequests, StoreDrainClient } from './store-drain-client.ts'

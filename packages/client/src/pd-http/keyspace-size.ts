@@ -5,6 +5,7 @@ import type { PdHttpClient } from './pd-http.ts'
 
 /**
  * The approximate size of one replica of the tenant's regions, in bytes, including the versions that GC has not removed.
+ * PD counts whole MiB, as of each region's last heartbeat.
  * @throws PdHttpUnreachableError, PdHttpStatusError
  */
 export async function fetchKeyspaceSize(pd: PdHttpClient, tenant: TenantId): Promise<number> {

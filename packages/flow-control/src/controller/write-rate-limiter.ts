@@ -1,12 +1,24 @@
-import type { AdmissionRejection, Clock, Instant, MaybePromise, Timer } from '@stratakv/core'
+import {
+  type AdmissionRejection,
+  type Clock,
+  type Instant,
+  InvalidArgumentError,
+  type MaybePromise,
+  type Timer,
+} from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
+/** Options of {@link WriteRateLimiter}. */
 export interface WriteRateLimiterOptions {
-  /** Maximum time that a write may wait before it is rejected. The write holds its latches while it waits. */
+  /** Maximum time that a write may wait before it is rejected. */
   readonly maxWaitMs: number
 }
 
-/** `'charged'`: the write got its tokens and may proceed. `'deadline'`: it cannot get them before its deadline. */
-type AcquireResult = 'charged' | 'deadline' | AdmissionRejection
+/**
+ * The outcome of {@link WriteRateLimiter.acquire}. With `'charged'`, the write may proceed. It gets `'deadline'` if it
+ * would wait beyond its deadline, and a rejection if it would wait longer than `maxWaitMs`.
+ */
+export type AcquireResult = 'charged' | 'deadline' | AdmissionRejection
 
 interface Waiter {
   readonly bytes: number
@@ -33,7 +45,8 @@ const burstMs = 20
 
 /**
  * A FIFO token bucket for writes. A write of any size may start while the balance is not negative. It may overdraw the
- * balance, and the next write waits until the balance has been refilled to zero.
+ * balance, and the next write waits until the balance has been refilled to zero. It has no limit until you set
+ * `bytesPerSecond`.
  */
 export class WriteRateLimiter {
   readonly #clock: Clock
@@ -48,17 +61,20 @@ export class WriteRateLimiter {
   #releaseTimer: Timer | undefined
 
   constructor(deps: { readonly clock: Clock }, options: WriteRateLimiterOptions) {
+    checkArgument('deps', deps, is.having({ clock: is.clock }))
+    checkArgument('options', options, is.object<WriteRateLimiterOptions>({ maxWaitMs: is.nonNegative }))
     this.#clock = deps.clock
     this.#maxWaitMs = options.maxWaitMs
     this.#lastRefillAt = deps.clock.now()
   }
 
+  /** The rate. `Infinity` means no limit, and setting it releases all waiting writes. */
   get bytesPerSecond(): number {
     return this.#bytesPerSecond
   }
 
-  /** `Infinity`: no limit. */
   set bytesPerSecond(rate: number) {
+    if (!(rate >= 0)) throw new InvalidArgumentError('bytesPerSecond', `must be at least 0, got ${rate}`)
     this.#refill()
     // A deficit carries over to the new rate, but the balance is reset after an unlimited period.
     if (this.#bytesPerSecond === Number.POSITIVE_INFINITY) this.#balanceBytes = 0
@@ -74,6 +90,10 @@ export class WriteRateLimiter {
     return Math.max(0, ((this.#queuedBytes - this.#balanceBytes) / this.#bytesPerSecond) * 1000)
   }
 
+  /**
+   * Charges a write when it is its turn. Returns a promise, which never rejects, only if the write has to wait.
+   * @param deadline on the limiter's clock, or `Infinity` for none
+   */
   acquire(bytes: number, deadline: Instant): MaybePromise<AcquireResult> {
     const { waitMs } = this
     if (waitMs === 0 && this.#queue.size === 0) {
