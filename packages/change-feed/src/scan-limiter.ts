@@ -1,4 +1,5 @@
 import { type Clock, type Instant, sleep } from '@stratakv/core'
+import { ByteRateLimiter } from '@stratakv/core/internal'
 import { Semaphore } from './semaphore.ts'
 
 export interface ScanLimiterOptions {
@@ -14,14 +15,12 @@ const timeSliceMs = 5
 /** Limits the concurrency and throughput of incremental scans. */
 export class ScanLimiter {
   readonly #clock: Clock
-  readonly #options: ScanLimiterOptions
+  readonly #rate: ByteRateLimiter
   readonly slots: Semaphore
-  /** The earliest time at which the bytes read so far no longer exceed the rate limit. */
-  #throttledUntil: Instant = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock, options: ScanLimiterOptions) {
     this.#clock = clock
-    this.#options = options
+    this.#rate = new ByteRateLimiter(options.bytesPerSecond)
     this.slots = new Semaphore(options.concurrency)
   }
 
@@ -32,8 +31,8 @@ export class ScanLimiter {
    */
   async throttle(timeSliceStart: Instant, readBytes: number): Promise<Instant> {
     const now = this.#clock.now()
-    this.#throttledUntil = Math.max(this.#throttledUntil, now) + (readBytes / this.#options.bytesPerSecond) * 1000
-    const delayMs = this.#throttledUntil - now
+    this.#rate.consume(readBytes, now)
+    const delayMs = this.#rate.delayMs(now)
     if (delayMs < timeSliceMs && now - timeSliceStart < timeSliceMs) return timeSliceStart
     await sleep(this.#clock, delayMs < timeSliceMs ? 0 : delayMs)
     return this.#clock.now()

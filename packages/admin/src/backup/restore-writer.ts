@@ -1,6 +1,6 @@
 import { type Clock, compareBytes, MiB, sleep } from '@stratakv/core'
+import { ByteRateLimiter } from '@stratakv/core/internal'
 import type { Mutation, RestoreCluster } from './cluster.ts'
-import { RateLimiter } from './rate-limiter.ts'
 import { groupIdOf } from './verify-backup.ts'
 
 export interface RestoreWriterOptions {
@@ -15,6 +15,7 @@ export interface RestoreWriterOptions {
 const maxImportBytes = MiB(48)
 /** Memory per mutation, besides its bytes. */
 const mutationOverheadBytes = 250
+const burstMs = 100
 
 const bytesOf = ({ key, value }: Mutation) => key.length + (value?.length ?? 0)
 
@@ -22,7 +23,7 @@ const bytesOf = ({ key, value }: Mutation) => key.length + (value?.length ?? 0)
 export class RestoreWriter implements AsyncDisposable {
   readonly #deps: { readonly clock: Clock; readonly cluster: RestoreCluster }
   readonly #options: RestoreWriterOptions
-  readonly #rateLimiter: RateLimiter
+  readonly #rateLimiter: ByteRateLimiter
   #pending: Mutation[] = []
   #pendingBytes = 0
   #running: Promise<void> = Promise.resolve()
@@ -30,7 +31,7 @@ export class RestoreWriter implements AsyncDisposable {
   constructor(deps: { readonly clock: Clock; readonly cluster: RestoreCluster }, options: RestoreWriterOptions) {
     this.#deps = deps
     this.#options = options
-    this.#rateLimiter = new RateLimiter(options.maxBytesPerSecond)
+    this.#rateLimiter = new ByteRateLimiter(options.maxBytesPerSecond, burstMs)
   }
 
   /** @throws the error of an earlier write */

@@ -3,7 +3,6 @@ import { forSeeds, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { BackupProgress } from '../../src/backup/backup-progress.ts'
 import { BackupCorruptedError } from '../../src/backup/errors.ts'
-import { RateLimiter } from '../../src/backup/rate-limiter.ts'
 import { defaultRestoreOptions, type RestorePlan, restoreBackup } from '../../src/backup/restore-backup.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
 import {
@@ -186,28 +185,5 @@ describe('a restore', () => {
     await clock.settle(restore(target, { maxBytesPerSecond: 1000, compare: false }, { clock }), 1_000_000)
     const bytes = backedUp.replaceAll(/\s/g, '').length / 2
     expect(clock.now()).toBeGreaterThan((bytes / 1000 - 2) * 1000)
-  })
-})
-
-describe('RateLimiter', () => {
-  it('delays each caller by the bytes consumed before it', () => {
-    const rate = new RateLimiter(1000)
-    expect(rate.consume(500, 0)).toBe(0)
-    expect(rate.consume(500, 0)).toBe(400)
-    expect(rate.consume(500, 0)).toBe(900)
-    expect(rate.consume(100, 1000)).toBe(400)
-  })
-
-  it('accumulates at most 100 ms of budget', () => {
-    const rate = new RateLimiter(1000)
-    rate.consume(100, 0)
-    expect(rate.consume(100, 1_000_000)).toBe(0)
-    expect(rate.consume(1, 1_000_000)).toBe(0)
-    expect(rate.consume(1, 1_000_000)).toBe(1)
-  })
-
-  it('never delays when unlimited', () => {
-    const rate = new RateLimiter(Number.POSITIVE_INFINITY)
-    for (let index = 0; index < 10; index++) expect(rate.consume(1e9, 0)).toBe(0)
   })
 })

@@ -26,11 +26,11 @@ import {
 } from '@stratakv/core'
 import { unreachableIntervalMs } from '@stratakv/core/internal'
 import { shutdownMessage } from '../shutdown.ts'
-import { ByteRateLimiter } from './byte-rate-limiter.ts'
 import { checkHandshake, type Handshake, handshakeMethod, readHandshake } from './handshake.ts'
 import { batchRaftMethod, type RawSnapshotChunk, raftMethod, snapshotMethod } from './raw-messages.ts'
 import { receiveSnapshot } from './receive-snapshot.ts'
 import { sendSnapshot } from './send-snapshot.ts'
+import { SnapshotThrottle } from './snapshot-throttle.ts'
 import { performHandshake, StoreConnection, type StoreConnectionOptions } from './store-connection.ts'
 
 export interface GrpcTransportDeps {
@@ -102,7 +102,7 @@ export class GrpcTransport implements Transport {
   readonly #clusterId: bigint
   readonly #connectionOptions: StoreConnectionOptions
   readonly #limits: { readonly maxConcurrentSnapshotSends: number; readonly maxConcurrentSnapshotReceives: number }
-  readonly #rateLimiter: ByteRateLimiter
+  readonly #rateLimiter: SnapshotThrottle
   readonly #connections = new Map<StoreId, StoreConnection>()
   readonly #lastReportedAt = new Map<StoreId, Instant>()
   /** Stores with a possibly transient failure for which `onError` has been deferred. */
@@ -148,7 +148,7 @@ export class GrpcTransport implements Transport {
       maxConcurrentSnapshotSends: options.maxConcurrentSnapshotSends ?? 32,
       maxConcurrentSnapshotReceives: options.maxConcurrentSnapshotReceives ?? 32,
     }
-    this.#rateLimiter = new ByteRateLimiter(deps.clock, options.snapshotBytesPerSecond ?? MiB(100))
+    this.#rateLimiter = new SnapshotThrottle(deps.clock, options.snapshotBytesPerSecond ?? MiB(100))
 
     this.methods = [
       unary(handshakeMethod, (handshake) => this.#acceptHandshake(handshake)),

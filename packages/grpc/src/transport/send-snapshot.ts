@@ -6,9 +6,9 @@ import {
   type SnapshotChunks,
   type SnapshotOutcome,
 } from '@stratakv/core'
-import type { ByteRateLimiter } from './byte-rate-limiter.ts'
 import { type Handshake, handshakeHeaders } from './handshake.ts'
 import { endOfSnapshot, snapshotMethod } from './raw-messages.ts'
+import type { SnapshotThrottle } from './snapshot-throttle.ts'
 
 /**
  * A transfer without progress for this long is cancelled. Until then it counts against `maxConcurrentSnapshotSends`,
@@ -31,7 +31,7 @@ export interface SnapshotToSend {
  */
 export function sendSnapshot(
   { rpc, clock }: { readonly rpc: Rpc; readonly clock: Clock },
-  rateLimiter: ByteRateLimiter,
+  rateLimiter: SnapshotThrottle,
   snapshot: SnapshotToSend,
 ): Promise<SnapshotOutcome> {
   const { address, handshake, header, content, signal } = snapshot

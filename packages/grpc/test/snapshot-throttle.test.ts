@@ -1,11 +1,11 @@
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { ByteRateLimiter } from '../src/transport/byte-rate-limiter.ts'
+import { SnapshotThrottle } from '../src/transport/snapshot-throttle.ts'
 
-describe('ByteRateLimiter', () => {
+describe('SnapshotThrottle', () => {
   it('enforces the rate across all callers', async () => {
     const clock = simulatedClock()
-    const rate = new ByteRateLimiter(clock, 1000)
+    const rate = new SnapshotThrottle(clock, 1000)
     const takenAt: number[] = []
     const take = async () => {
       for (let part = 0; part < 5; part++) {
@@ -21,7 +21,7 @@ describe('ByteRateLimiter', () => {
 
   it('does not accumulate budget while idle', async () => {
     const clock = simulatedClock()
-    const rate = new ByteRateLimiter(clock, 1000)
+    const rate = new SnapshotThrottle(clock, 1000)
     await clock.advance(60_000)
     await rate.consume(500)
     const second = rate.consume(500).then(() => clock.now())
@@ -30,7 +30,7 @@ describe('ByteRateLimiter', () => {
 
   it('uses a new rate at once', async () => {
     const clock = simulatedClock()
-    const rate = new ByteRateLimiter(clock, 1)
+    const rate = new SnapshotThrottle(clock, 1)
     await rate.consume(1000)
     rate.setRate(1000)
     await rate.consume(500)
@@ -40,7 +40,7 @@ describe('ByteRateLimiter', () => {
 
   it('has no limit at 0', async () => {
     const clock = simulatedClock()
-    const rate = new ByteRateLimiter(clock, 0)
+    const rate = new SnapshotThrottle(clock, 0)
     for (let part = 0; part < 100; part++) await rate.consume(1e9)
     expect(clock.now()).toBe(0)
   })

@@ -1,0 +1,28 @@
+import { type Clock, sleep } from '@stratakv/core'
+import { ByteRateLimiter } from '@stratakv/core/internal'
+
+/** A sender whose wait would be at most this long proceeds immediately. */
+const maxSkippedWaitMs = 50
+
+/** Makes all snapshots that a store sends wait for one rate limit, which can change online. A rate of 0 means no limit. */
+export class SnapshotThrottle {
+  readonly #clock: Clock
+  #limiter: ByteRateLimiter | undefined
+
+  constructor(clock: Clock, bytesPerSecond: number) {
+    this.#clock = clock
+    this.setRate(bytesPerSecond)
+  }
+
+  /** Callers that are already waiting are not affected. */
+  setRate(bytesPerSecond: number): void {
+    if (bytesPerSecond === this.#limiter?.bytesPerSecond) return
+    this.#limiter = bytesPerSecond === 0 ? undefined : new ByteRateLimiter(bytesPerSecond)
+  }
+
+  /** Resolves when the caller may send `byteCount` bytes. */
+  async consume(byteCount: number): Promise<void> {
+    const waitMs = this.#limiter?.consume(byteCount, this.#clock.now()) ?? 0
+    if (waitMs > maxSkippedWaitMs) await sleep(this.#clock, waitMs)
+  }
+}
