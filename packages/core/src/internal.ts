@@ -21,6 +21,7 @@ export { fromHex, toHex } from './hex.ts'
 export { checkEngineRange, createCorruptionError, engineWriteOptionsCheck, keyChangeCheck } from './kv-engine.ts'
 export { loggerCheck, logLevels, withComponent } from './logger.ts'
 export { withCatch, withFinally } from './maybe-promise.ts'
+export { partitionPoint } from './partition-point.ts'
 export { scatterRetryLimit } from './placement-driver.ts'
 export {
   raftLogBatchTooLargeError,

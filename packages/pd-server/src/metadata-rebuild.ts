@@ -8,7 +8,7 @@ import {
   type Region,
   type StoreId,
 } from '@stratakv/core'
-import { toHex } from '@stratakv/core/internal'
+import { partitionPoint, toHex } from '@stratakv/core/internal'
 import { regionLabelRuleJson } from '@stratakv/pd-scheduler/internal'
 import { createMemberId } from './cluster.ts'
 import { createDurableDirectory } from './durable-directory.ts'
@@ -162,13 +162,8 @@ function newestRegions(candidates: readonly Region[]): Region[] {
   for (const region of byAge) {
     if (ids.has(region.id)) continue
     ids.add(region.id)
-    let [low, high] = [0, sorted.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (endsAfter(sorted[middle]!, region.startKey)) high = middle
-      else low = middle + 1
-    }
-    if (low === sorted.length || !endsAfter(region, sorted[low]!.startKey)) sorted.splice(low, 0, region)
+    const at = partitionPoint(sorted.length, (index) => !endsAfter(sorted[index]!, region.startKey))
+    if (at === sorted.length || !endsAfter(region, sorted[at]!.startKey)) sorted.splice(at, 0, region)
   }
   return sorted
 }

@@ -1,4 +1,5 @@
 import { type Clock, compareBytes, type EngineReader, isPromise, keyInRange, type Region, sleep } from '@stratakv/core'
+import { partitionPoint } from '@stratakv/core/internal'
 import { decodeLock } from '@stratakv/mvcc'
 import { dataMaxKey, dataMinKey, originKey, type RegionView } from '@stratakv/raftstore'
 import { type ListedLock, oldestLocks } from './oldest-locks.ts'
@@ -102,12 +103,5 @@ function overlaps({ startKey, endKey }: Region, page: readonly LockRecord[]): bo
 
 /** Index of the first record of a sorted page whose key is not below `start`. */
 function lowerBoundIndex(page: readonly LockRecord[], start: Uint8Array): number {
-  let low = 0
-  let high = page.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (compareBytes(page[middle]!.key, start) < 0) low = middle + 1
-    else high = middle
-  }
-  return low
+  return partitionPoint(page.length, (index) => compareBytes(page[index]!.key, start) < 0)
 }

@@ -1,5 +1,5 @@
 import { ClosedError, compareBytes, equalBytes, KiB, MiB, type PlacementDriver } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, is, partitionPoint } from '@stratakv/core/internal'
 import { encodeBytes } from '@stratakv/wasm'
 import { type Bytes, bytesInputCheck } from '../bytes.ts'
 import { CallAbortedError } from '../errors.ts'
@@ -155,13 +155,9 @@ export class Importer {
     const { regions, call } = this.#deps
     const keyAt = (index: number) => encodeBytes(pairs.keyAt(index))
     const { endKey } = await call(locateKind, this.#options.signal, (scope) => regions.locate(scope, keyAt(start)))
-    let [low, high] = [start + 1, end]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (endKey.length === 0 || compareBytes(keyAt(middle), endKey) < 0) low = middle + 1
-      else high = middle
-    }
-    return low
+    const isInRegion = (index: number) => endKey.length === 0 || compareBytes(keyAt(index), endKey) < 0
+    const next = start + 1
+    return next + partitionPoint(end - next, (offset) => isInRegion(next + offset))
   }
 
   /** Spreads the writes over the stores. With one store, more regions would only cost later transactions their 1PC. */

@@ -1,3 +1,5 @@
+import { partitionPoint } from '@stratakv/core/internal'
+
 /** The response of `keyvisual/heatmaps`. */
 export interface HeatmapResponse {
   /** Column boundaries in Unix seconds: one more than the number of columns. */
@@ -58,14 +60,7 @@ export function toHeatmapModel({ timeAxis, keyAxis, data, gaps = [] }: HeatmapRe
  * @param boundaries the column or row boundaries, in ascending order
  */
 export function bucketAt<T extends number | string>(boundaries: readonly T[], value: T): number {
-  let low = 0
-  let high = boundaries.length - 2
-  while (low < high) {
-    const middle = (low + high + 1) >>> 1
-    if (boundaries[middle]! <= value) low = middle
-    else high = middle - 1
-  }
-  return low
+  return partitionPoint(boundaries.length - 2, (index) => boundaries[index + 1]! <= value)
 }
 
 /** A high-traffic key range. */

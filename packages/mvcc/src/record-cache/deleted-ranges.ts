@@ -1,5 +1,5 @@
 import { compareBytes, type KeyChange, type KeyRange, keyInRange, type Timestamp } from '@stratakv/core'
-import { assert, checksInvariants } from '@stratakv/core/internal'
+import { assert, checksInvariants, partitionPoint } from '@stratakv/core/internal'
 import { timestampBytes, versionsEnd } from '../key.ts'
 import { RecentChanges } from './recent-changes.ts'
 
@@ -171,23 +171,11 @@ export class DeletedRanges {
   }
 
   #firstEndingAfter(key: Uint8Array): number {
-    return this.#partition((range) => compareBytes(range.end, key) <= 0)
+    return partitionPoint(this.#ranges.length, (index) => compareBytes(this.#ranges[index]!.end, key) <= 0)
   }
 
   #countStartingBefore(key: Uint8Array): number {
-    return this.#partition((range) => compareBytes(range.start, key) < 0)
-  }
-
-  /** The number of ranges at the front for which `isBefore` holds. */
-  #partition(isBefore: (range: DeletedRange) => boolean): number {
-    let low = 0
-    let high = this.#ranges.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (isBefore(this.#ranges[middle]!)) low = middle + 1
-      else high = middle
-    }
-    return low
+    return partitionPoint(this.#ranges.length, (index) => compareBytes(this.#ranges[index]!.start, key) < 0)
   }
 }
 

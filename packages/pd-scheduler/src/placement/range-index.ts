@@ -1,4 +1,5 @@
 import { compareBytes, type RegionRange } from '@stratakv/core'
+import { partitionPoint } from '@stratakv/core/internal'
 
 interface Segment<T> {
   readonly startKey: Uint8Array
@@ -65,13 +66,7 @@ export class RangeIndex<T> {
 
 /** Index of the last segment that begins at `key` or before it; -1 when there is none. */
 function findSegmentIndex(segments: readonly Segment<unknown>[], key: Uint8Array): number {
-  let [low, high] = [0, segments.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (compareBytes(segments[middle]!.startKey, key) <= 0) low = middle + 1
-    else high = middle
-  }
-  return low - 1
+  return partitionPoint(segments.length, (index) => compareBytes(segments[index]!.startKey, key) <= 0) - 1
 }
 
 /** True if `key` is less than the end key of a range. An empty `endKey` is unbounded. */

@@ -1,5 +1,5 @@
 import { compareBytes, type Region } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, partitionPoint } from '@stratakv/core/internal'
 
 /** An entry of the tree. */
 export interface HasRegion {
@@ -132,27 +132,18 @@ export class RegionTree<T extends HasRegion> {
 
   /** Position of the last entry whose start key is at or before `key`. */
   #floor(key: Uint8Array): Position | undefined {
-    const leaf = lastAtOrBefore(this.#leaves.length, (leafIndex) => this.#leaves[leafIndex]![0]!.region.startKey, key)
+    const leaf =
+      partitionPoint(this.#leaves.length, (at) => compareBytes(this.#leaves[at]![0]!.region.startKey, key) <= 0) - 1
     if (leaf < 0) return undefined
     const entries = this.#leaves[leaf]!
-    return { leaf, index: lastAtOrBefore(entries.length, (index) => entries[index]!.region.startKey, key) }
+    const index = partitionPoint(entries.length, (at) => compareBytes(entries[at]!.region.startKey, key) <= 0) - 1
+    return { leaf, index }
   }
 }
 
 interface Position {
   readonly leaf: number
   readonly index: number
-}
-
-function lastAtOrBefore(count: number, keyAt: (index: number) => Uint8Array, key: Uint8Array): number {
-  let low = 0
-  let high = count
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (compareBytes(keyAt(middle), key) <= 0) low = middle + 1
-    else high = middle
-  }
-  return low - 1
 }
 
 function isKeyBeforeEnd(region: Region, key: Uint8Array): boolean {

@@ -1,5 +1,5 @@
 import { compareBytes } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, partitionPoint } from '@stratakv/core/internal'
 
 /** The start key of a heatmap row, and the range of layout versions in which a row starts at that key. */
 export interface HeatmapBoundary {
@@ -142,12 +142,6 @@ export function isInVersion({ sinceVersion, untilVersion }: HeatmapBoundary, ver
 
 /** Returns true if the boundary is in any of `versions`, which must be in ascending order. */
 export function isInAnyVersion({ sinceVersion, untilVersion }: HeatmapBoundary, versions: readonly number[]): boolean {
-  let low = 0
-  let high = versions.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (versions[middle]! < sinceVersion) low = middle + 1
-    else high = middle
-  }
-  return low < versions.length && versions[low]! < untilVersion
+  const first = partitionPoint(versions.length, (index) => versions[index]! < sinceVersion)
+  return first < versions.length && versions[first]! < untilVersion
 }

@@ -1,4 +1,5 @@
 import { compareBytes } from '@stratakv/core'
+import { partitionPoint } from '@stratakv/core/internal'
 import { isSameKey } from './row-projection.ts'
 import { type Traffic, trafficKindCount, trafficKinds } from './traffic.ts'
 
@@ -157,14 +158,7 @@ export class HeatmapRows {
   }
 
   #indexOf(key: Uint8Array): number {
-    let low = 0
-    let high = this.#rows.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (compareBytes(this.#rows[middle]!.startKey, key) <= 0) low = middle + 1
-      else high = middle
-    }
-    return low - 1
+    return partitionPoint(this.#rows.length, (index) => compareBytes(this.#rows[index]!.startKey, key) <= 0) - 1
   }
 
   /**

@@ -1,5 +1,5 @@
 import { compareBytes, type Peer, type Region, type RegionEpoch, type RegionId } from '@stratakv/core'
-import { assert, checksInvariants } from '@stratakv/core/internal'
+import { assert, checksInvariants, partitionPoint } from '@stratakv/core/internal'
 import { rangesOverlap } from '../key-range.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import type { Replica } from '../replica/replica.ts'
@@ -109,7 +109,10 @@ export class ReplicaTable {
   overlapping({ id, startKey, endKey }: Pick<Region, 'startKey' | 'endKey'> & { readonly id?: RegionId }): Replica[] {
     const { replicas, maxEndKeys } = this.#orderedReplicas()
     const overlaps = ({ region }: Replica) => region.id !== id && rangesOverlap(region, { startKey, endKey })
-    const from = partitionPoint(maxEndKeys, (key) => key.length > 0 && compareBytes(key, startKey) <= 0)
+    const from = partitionPoint(
+      maxEndKeys.length,
+      (index) => maxEndKeys[index]!.length > 0 && compareBytes(maxEndKeys[index]!, startKey) <= 0,
+    )
     const to = endKey.length === 0 ? replicas.length : upperBound(replicas, endKey)
     const found = replicas.slice(from, to).filter(overlaps)
     if (checksInvariants) assert(found.length === replicas.filter(overlaps).length, 'the order of replicas is stale')
@@ -222,17 +225,5 @@ function orderReplicas(all: Iterable<Replica>): OrderedReplicas {
 
 /** Number of replicas whose range starts at or before `key`. */
 function upperBound(ordered: readonly Replica[], key: Uint8Array): number {
-  return partitionPoint(ordered, ({ region }) => compareBytes(region.startKey, key) <= 0)
-}
-
-/** Number of items for which `isBefore` is true. They must precede all others. */
-function partitionPoint<T>(items: readonly T[], isBefore: (item: T) => boolean): number {
-  let from = 0
-  let to = items.length
-  while (from < to) {
-    const middle = (from + to) >>> 1
-    if (isBefore(items[middle]!)) from = middle + 1
-    else to = middle
-  }
-  return from
+  return partitionPoint(ordered.length, (index) => compareBytes(ordered[index]!.region.startKey, key) <= 0)
 }

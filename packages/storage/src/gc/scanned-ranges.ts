@@ -1,4 +1,5 @@
 import { compareBytes, type KeyRange, type Region } from '@stratakv/core'
+import { partitionPoint } from '@stratakv/core/internal'
 
 /** Keys of one region that have not been scanned. */
 export interface Gap extends KeyRange {
@@ -14,8 +15,8 @@ export class ScannedRanges {
   readonly #ranges: KeyRange[] = []
 
   add({ start, end }: KeyRange): void {
-    const from = partitionPoint(this.#ranges, (range) => endsBefore(range.end, start))
-    const to = partitionPoint(this.#ranges, (range) => !endsBefore(end, range.start))
+    const from = partitionPoint(this.#ranges.length, (index) => endsBefore(this.#ranges[index]!.end, start))
+    const to = partitionPoint(this.#ranges.length, (index) => !endsBefore(end, this.#ranges[index]!.start))
     for (const range of this.#ranges.slice(from, to)) {
       if (compareBytes(range.start, start) < 0) start = range.start
       if (end.length > 0 && isBefore(end, range.end)) end = range.end
@@ -28,11 +29,12 @@ export class ScannedRanges {
    * @param regions in key order
    */
   firstGap(regions: readonly Region[], within: KeyRange): Gap | undefined {
-    for (let at = partitionPoint(regions, ({ endKey }) => !isBefore(within.start, endKey)); at < regions.length; at++) {
+    const first = partitionPoint(regions.length, (index) => !isBefore(within.start, regions[index]!.endKey))
+    for (let at = first; at < regions.length; at++) {
       const region = regions[at]!
       let start = compareBytes(region.startKey, within.start) > 0 ? region.startKey : within.start
       if (!isBefore(start, within.end)) break
-      let index = partitionPoint(this.#ranges, ({ end }) => !isBefore(start, end))
+      let index = partitionPoint(this.#ranges.length, (each) => !isBefore(start, this.#ranges[each]!.end))
       const scanned = this.#ranges[index]
       if (scanned !== undefined && compareBytes(scanned.start, start) <= 0) {
         if (scanned.end.length === 0) break
@@ -45,18 +47,6 @@ export class ScannedRanges {
     }
     return undefined
   }
-}
-
-/** The number of items at the front for which `isInFront` holds. */
-function partitionPoint<T>(items: readonly T[], isInFront: (item: T) => boolean): number {
-  let low = 0
-  let high = items.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (isInFront(items[middle]!)) low = middle + 1
-    else high = middle
-  }
-  return low
 }
 
 /** True when `key` is below `end`, which is unbounded when empty. */
