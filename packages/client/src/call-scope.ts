@@ -7,7 +7,7 @@ import {
   rpcStatus,
   type Telemetry,
 } from '@stratakv/core'
-import { inBackground } from '@stratakv/core/internal'
+import { inBackground, sleepUnlessAborted } from '@stratakv/core/internal'
 import { type BackoffKind, backoffConfigs, backoffMs, requestedBackoffMs } from './backoff-config.ts'
 import { BackoffExhaustedError, type BackoffStep, CallAbortedError, CallTimeoutError } from './errors.ts'
 import type { WriteTurn } from './write-order.ts'
@@ -225,28 +225,13 @@ class CallScopeImpl implements CallScope {
     if (state.history.length > maxHistoryLength) state.history.shift()
     this.#factory.backoffSeconds.observe(waitMs / 1000, kind)
 
-    await this.#wait(waitMs)
+    await sleepUnlessAborted(this.#factory.deps.clock, waitMs, this.signal)
     this.throwIfAborted()
   }
 
   #getBackoffState(): BackoffState {
     this.#state ??= { usedMs: 0, counts: new Map(), history: [] }
     return this.#state
-  }
-
-  /** Resolves after `waitMs`, or as soon as the signal is aborted. */
-  #wait(waitMs: number): Promise<void> {
-    const { clock } = this.#factory.deps
-    const { signal } = this
-    return new Promise((resolve) => {
-      const done = () => {
-        timer.cancel()
-        signal?.removeEventListener('abort', done)
-        resolve()
-      }
-      const timer = clock.after(waitMs, done)
-      signal?.addEventListener('abort', done)
-    })
   }
 }
 

@@ -1,5 +1,6 @@
 // For StrataKV's other packages. This is not a public API.
 
+export { abortableSleep, sleepUnlessAborted } from './abortable-sleep.ts'
 export { apiVersionNotMatchedError, malformedRawDataError, ttlNotEnabledError } from './api-version.ts'
 export { type Check, checkArgument, checkBytes, is, type Shape, type Violation, withDefaults } from './arguments.ts'
 export { assert, checksInvariants, unreachable } from './assert.ts'

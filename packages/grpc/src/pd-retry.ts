@@ -1,4 +1,5 @@
 import { type Clock, type Instant, type Random, RpcStatusError, randomFraction, rpcStatus } from '@stratakv/core'
+import { sleepUnlessAborted } from '@stratakv/core/internal'
 import { NoPdLeaderError, PdUnavailableError } from './pd-errors.ts'
 
 const minWaitMs = 50
@@ -63,18 +64,4 @@ export class RetryBudget {
     if (waitMs > 0) await sleepUnlessAborted(this.#clock, waitMs, signal)
     if (signal?.aborted) throw callerAbortedError(signal)
   }
-}
-
-/** Resolves after `waitMs`, or as soon as `signal` is aborted. */
-function sleepUnlessAborted(clock: Clock, waitMs: number, signal: AbortSignal | undefined): Promise<void> {
-  return new Promise((resolve) => {
-    const done = () => {
-      timer.cancel()
-      signal?.removeEventListener('abort', done)
-      resolve()
-    }
-    const timer = clock.after(waitMs, done)
-    signal?.addEventListener('abort', done)
-    if (signal?.aborted) done()
-  })
 }

@@ -14,6 +14,7 @@ import {
   type Timer,
   type Timestamp,
 } from '@stratakv/core'
+import { abortableSleep } from '@stratakv/core/internal'
 
 /** Result of resolving the locks up to a timestamp. */
 export interface ResolvedLocks {
@@ -205,7 +206,7 @@ export class GcCoordinator {
       return { type: 'blocked', safePoint: current, blockedBy: `service ${minServiceSafePoint.serviceId}` }
 
     await placementDriver.advanceTxnSafePoint(safePoint)
-    await this.#sleep(this.#options.noticeMs ?? safePointCacheIntervalMs)
+    await abortableSleep(this.#deps.clock, this.#options.noticeMs ?? safePointCacheIntervalMs, this.#abort.signal)
     if (keepsMore()) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
     this.#lastSafePoint = await placementDriver.updateGcSafePoint(safePoint, builtInGcCaller)
     if (this.#lastSafePoint < safePoint) return { type: 'external', safePoint: this.#lastSafePoint }
@@ -337,22 +338,6 @@ export class GcCoordinator {
     const resolved = await resolveLocksBefore(target, { signal: this.#abort.signal })
     this.#stageDuration.observe((clock.now() - startedAt) / 1000, 'resolve_locks')
     return resolved
-  }
-
-  /** Sleeps. @throws the abort reason if the coordinator is closed meanwhile */
-  async #sleep(delayMs: number): Promise<void> {
-    const { signal } = this.#abort
-    signal.throwIfAborted()
-    await new Promise<void>((resolve) => {
-      const timer = this.#deps.clock.after(delayMs, done)
-      function done() {
-        timer.cancel()
-        signal.removeEventListener('abort', done)
-        resolve()
-      }
-      signal.addEventListener('abort', done)
-    })
-    signal.throwIfAborted()
   }
 }
 

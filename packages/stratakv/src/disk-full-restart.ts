@@ -1,7 +1,7 @@
 import { statfs } from 'node:fs/promises'
 import { type Clock, type Logger, MiB, NoSpaceError } from '@stratakv/core'
+import { abortableSleep } from '@stratakv/core/internal'
 import type { Config, StorageNode } from '@stratakv/server'
-import { abortableSleep } from './supervisor/abortable-sleep.ts'
 
 /** Also the shortest time between two starts, if the space is not enough for one. */
 const pollIntervalMs = 2000

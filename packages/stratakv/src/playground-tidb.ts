@@ -5,9 +5,9 @@ import { type AddressInfo, connect, createServer, type Server } from 'node:net'
 import { basename, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import type { Clock } from '@stratakv/core'
+import { abortableSleep } from '@stratakv/core/internal'
 import { CommandError } from './command-error.ts'
 import { ProgressLine, type ProgressOutput } from './progress-line.ts'
-import { abortableSleep } from './supervisor/abortable-sleep.ts'
 
 export interface PlaygroundTidbDeps {
   readonly clock: Clock

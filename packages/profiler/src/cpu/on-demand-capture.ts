@@ -1,4 +1,5 @@
 import type { Clock } from '@stratakv/core'
+import { abortableSleep } from '@stratakv/core/internal'
 import type { Profile } from 'pprof-format'
 import type { CpuSampler } from './cpu-sampler.ts'
 import { WindowRecorder } from './window-recorder.ts'
@@ -27,7 +28,7 @@ export async function recordCpu(
   const recorder = new WindowRecorder(sampler, frequencyHz)
   try {
     for (let remainingMs = durationMs; remainingMs > 0; remainingMs -= windowMs) {
-      await delay(clock, Math.min(remainingMs, windowMs), signal)
+      await abortableSleep(clock, Math.min(remainingMs, windowMs), signal)
       if (remainingMs > windowMs) recorder.rotate()
       recorder.mergeFinishedWindows()
     }
@@ -35,19 +36,4 @@ export async function recordCpu(
     recorder.end()
   }
   return recorder.take({ unixMs, durationMs })
-}
-
-/** Resolves after `delayMs`, or rejects with the abort reason of `signal`. */
-function delay(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const onAbort = () => {
-      timer.cancel()
-      reject(signal.reason)
-    }
-    const timer = clock.after(delayMs, () => {
-      signal.removeEventListener('abort', onAbort)
-      resolve()
-    })
-    signal.addEventListener('abort', onAbort, { once: true })
-  })
 }

@@ -1,6 +1,6 @@
 import { type PdHttpClient, PdHttpStatusError, type PdStore } from '@stratakv/client/pd-http'
 import { type Clock, type Logger, StrataError } from '@stratakv/core'
-import { abortableSleep } from './abortable-sleep.ts'
+import { abortableSleep } from '@stratakv/core/internal'
 
 const pollIntervalMs = 500
 

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Clock, Logger } from '@stratakv/core'
+import { abortableSleep } from '@stratakv/core/internal'
 import { CommandError } from '../command-error.ts'
 import type { Implementations } from '../implementation-lines.ts'
-import { abortableSleep } from './abortable-sleep.ts'
 
 /** What a store process sends to its supervisor once it serves requests. */
 export interface StoreReady {
