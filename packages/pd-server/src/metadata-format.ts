@@ -1,4 +1,4 @@
-import { crc32 } from './crc32.ts'
+import { crc32 } from '@stratakv/wasm/internal'
 import { metadataCorruptionError } from './errors.ts'
 import { MetadataError } from './metadata-error.ts'
 

@@ -1,5 +1,5 @@
 import { checkArgument, checkBytes, is } from '@stratakv/core/internal'
-import { buildCrc32Tables } from '../crc-tables.ts'
+import { buildCrc32Tables, crc32Polynomial } from '../crc-tables.ts'
 
 /**
  * Computes the checksum of `bytes`. `seed` is the checksum of the preceding data, if any. Returns an unsigned 32-bit
@@ -44,4 +44,12 @@ export function createReferenceCrc32(polynomial: number): Crc32 {
     for (; at < end; at++) register = (register >>> 8) ^ tables[(register ^ bytes[at]!) & 0xff]!
     return ~register >>> 0
   }
+}
+
+let sharedCrc32: Crc32 | undefined
+
+/** CRC-32 as in zlib, for callers with too little data to justify a WebAssembly memory. The first call builds the tables. */
+export function crc32(bytes: Uint8Array): number {
+  sharedCrc32 ??= createReferenceCrc32(crc32Polynomial)
+  return sharedCrc32(bytes)
 }
