@@ -29,8 +29,7 @@ export function compareLz4(compare: Compare, random: Random): void {
     ] as const) {
       const kernels = createKernels()
       const bound = lz4CompressBound(length)
-      // The arena holds the inputs (raw data for compression, blocks for decompression), followed by the output
-      // buffer.
+      // The arena holds the inputs, followed by the output buffer.
       kernels.reserveArena((inputCount + 1) * bound)
       const sources = inputs.map((input, index) => {
         kernels.view().set(input, kernels.arenaStart + index * length)
@@ -50,22 +49,12 @@ export function compareLz4(compare: Compare, random: Random): void {
       ])
 
       const lengthPrefixedBlocks = buffers.map((raw) => compressSync(raw))
-      const blocks = lengthPrefixedBlocks.map((block, index) => {
-        const start = kernels.arenaStart + index * bound
-        kernels.view().set(block.subarray(lengthBytes), start)
-        return { start, length: block.length - lengthBytes }
-      })
-      const outputPointer = kernels.arenaStart + inputCount * bound
       compare(`lz4-decompress/${label}${suffix}`, length, [
         contender(
           'stratakv',
           lengthPrefixedBlocks,
           (block) => compressor.decompress(block.subarray(lengthBytes), block.readUInt32LE()).length,
         ),
-        contender('stratakv-in-place', blocks, (block) => {
-          kernels.lz4DecompressAt(block.start, block.length, outputPointer, length)
-          return kernels.view()[outputPointer]!
-        }),
         contender(
           'reference',
           lengthPrefixedBlocks,

@@ -1,8 +1,8 @@
 import { crc32 as zlibCrc32 } from 'node:zlib'
 import { crc32 as nodeRsCrc32, crc32c as nodeRsCrc32c } from '@node-rs/crc32'
 import { seededRandom } from '@stratakv/testkit'
-import { createChecksum, createKernels, createReferenceChecksum, encodeBytes, encodedLength } from '@stratakv/wasm'
-import { encodeBatch, encodeBytesInto } from '@stratakv/wasm/internal'
+import { createChecksum, createKernels, createReferenceChecksum, encodeBytes } from '@stratakv/wasm'
+import { encodeBatch } from '@stratakv/wasm/internal'
 import type { Bench, BenchContext } from './bench.ts'
 import { type Compare, contender, inputCount, randomInputs } from './kernel-contender.ts'
 import { measureInRounds } from './rounds.ts'
@@ -10,7 +10,6 @@ import { compareLz4, lz4Notes } from './wasm-lz4.ts'
 
 const notes = [
   'stratakv: the WASM kernels, except for a single key in a JavaScript array.',
-  'stratakv-kernel: always the WASM kernel, including any copies into and out of WASM memory.',
   'reference: plain TypeScript on JavaScript arrays.',
   'Native libraries read JavaScript arrays in every case.',
 ]
@@ -67,14 +66,8 @@ export const wasmBench: Bench = {
       ['64KiB', 65536],
     ] as const) {
       const inputs = randomInputs(length, random)
-      kernels.reserveArena(length * inputCount)
-      const pointers = inputs.map((input, index) => {
-        kernels.view().set(input, kernels.arenaStart + index * length)
-        return kernels.arenaStart + index * length
-      })
       compare(`crc32c/${label}`, length, [
         contender('stratakv', inputs, (data) => checksum.crc32c(data)),
-        contender('stratakv-in-place', pointers, (pointer) => kernels.crc32cAt(pointer, length)),
         contender('reference', inputs, (data) => reference.crc32c(data)),
         contender('@node-rs/crc32', inputs, (data) => nodeRsCrc32c(data)),
       ])
@@ -84,27 +77,6 @@ export const wasmBench: Bench = {
     compare('crc64/64B', 64, [
       contender('stratakv', records, (data) => Number(checksum.crc64(data) & 0xffn)),
       contender('reference', records, (data) => Number(reference.crc64(data) & 0xffn)),
-    ])
-
-    const keyBytes = 32
-    const keys = randomInputs(keyBytes, random)
-    const target = new Uint8Array(encodedLength(keyBytes))
-    const pointers = keys.map((key, index) => {
-      kernels.view().set(key, kernels.arenaStart + index * keyBytes)
-      return kernels.arenaStart + index * keyBytes
-    })
-    const keysEnd = kernels.arenaStart + inputCount * keyBytes
-    compare('memcomparable-encode/32B', keyBytes, [
-      contender('stratakv', keys, (key) => encodeBytes(key).length),
-      contender('stratakv-kernel', keys, (key) => {
-        kernels.view().set(key, kernels.arenaStart)
-        const length = kernels.encodeBytesAt(kernels.arenaStart, key.length, keysEnd)
-        return kernels.view().slice(keysEnd, keysEnd + length).length
-      }),
-    ])
-    compare('memcomparable-encode/32B-in-wasm-memory', keyBytes, [
-      contender('stratakv', pointers, (pointer) => kernels.encodeBytesAt(pointer, keyBytes, keysEnd)),
-      contender('reference', keys, (key) => encodeBytesInto(key, target, 0)),
     ])
 
     for (const length of [16, 32, 64]) {

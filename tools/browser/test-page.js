@@ -111,17 +111,9 @@ describe('keys', () => {
     ],
   ]
   for (const [plain, encoded] of vectors) {
-    it(`of ${plain.length} bytes round-trip through their known encoding in the kernel and the reference implementation`, () => {
+    it(`of ${plain.length} bytes round-trip through their known encoding`, () => {
       expect(encodeBytes(Uint8Array.from(plain))).toEqual(Uint8Array.from(encoded))
       expect(decodeBytes(Uint8Array.from(encoded)).key).toEqual(Uint8Array.from(plain))
-      const kernels = createKernels()
-      const [source, target] = [kernels.arenaStart, kernels.arenaStart + 64]
-      kernels.reserveArena(128)
-      kernels.view().set(plain, source)
-      const lengthBytes = kernels.encodeBytesAt(source, plain.length, target)
-      expect(kernels.view().slice(target, target + lengthBytes)).toEqual(Uint8Array.from(encoded))
-      expect(kernels.decodeBytesAt(target, lengthBytes, source)).toBe(plain.length)
-      expect(kernels.view().slice(source, source + plain.length)).toEqual(Uint8Array.from(plain))
     })
   }
 })

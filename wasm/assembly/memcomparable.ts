@@ -1,13 +1,3 @@
-/** Error codes. Keep in sync with src/kernels.ts. */
-const truncated: i32 = 0
-const marker: i32 = 1
-const padding: i32 = 2
-
-/** Packs the offset and the kind of an error into a negative result. */
-function fault(offset: u32, kind: i32): i32 {
-  return ~((offset << 2) | kind)
-}
-
 /** Loads the `count` (0 to 7) bytes at `pointer` into the low bytes of a word. Reads no byte beyond them. */
 function partialWord(pointer: usize, count: u32): u64 {
   let word: u64 = 0
@@ -41,24 +31,20 @@ export function encodeBytes(source: usize, length: u32, target: usize): u32 {
   return <u32>(target + 9 - start)
 }
 
-/**
- * Decodes the encoding at `source` to `target`, which may be `source` itself. Reads at most `available` bytes;
- * `available` must be below 2^29. Returns the key's length, or a negative error result, in which case nothing has been
- * written.
- */
+/** Decodes the encoding at `source` to `target`. Reads at most `available` bytes. Returns the key's length, or -1 if it is malformed. */
 export function decodeBytes(source: usize, available: u32, target: usize): i32 {
   let group: u32 = 0
   let mark: u32 = 0
   for (; ; group += 9) {
-    if (group + 9 > available) return fault(available, truncated)
+    if (group + 9 > available) return -1
     mark = load<u8>(source + group, 8)
     if (mark !== 0xff) break
   }
-  if (mark < 0xf7) return fault(group + 8, marker)
+  if (mark < 0xf7) return -1
   const used = mark - 0xf7
   // The padding of the last group: all bytes above its `used` low bytes. `used` is below 8, so the shift is in range.
   const excess = load<u64>(source + group) >>> (used << 3)
-  if (excess !== 0) return fault(group + used + (<u32>ctz(excess) >>> 3), padding)
+  if (excess !== 0) return -1
 
   const last = source + group
   const start = target
@@ -68,21 +54,4 @@ export function decodeBytes(source: usize, available: u32, target: usize): i32 {
   }
   for (let at: u32 = 0; at < used; at++) store<u8>(target + at, load<u8>(source + at))
   return <i32>(target + used - start)
-}
-
-/** Compares two byte strings lexicographically as unsigned bytes. Returns -1, 0 or 1. */
-export function compare(left: usize, leftLength: u32, right: usize, rightLength: u32): i32 {
-  const shared = min(leftLength, rightLength)
-  let at: u32 = 0
-  for (; at + 8 <= shared; at += 8) {
-    const leftWord = load<u64>(left + at)
-    const rightWord = load<u64>(right + at)
-    if (leftWord !== rightWord) return bswap(leftWord) < bswap(rightWord) ? -1 : 1
-  }
-  for (; at < shared; at++) {
-    const leftByte = load<u8>(left + at)
-    const rightByte = load<u8>(right + at)
-    if (leftByte !== rightByte) return leftByte < rightByte ? -1 : 1
-  }
-  return i32(leftLength > rightLength) - i32(leftLength < rightLength)
 }

@@ -1,12 +1,11 @@
 import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import { createFoldedCrc32, type FoldedCrc32, minCrc32FoldBytes } from './crc32-fold.ts'
-import { KernelMemoryError, MemcomparableError } from './errors.ts'
+import { KernelMemoryError } from './errors.ts'
 import { lz4Bytes } from './gen/lz4.ts'
 import { kernelVariant, supportedKernelBytes } from './kernel-variant.ts'
 import { allocateLinearMemory, trackLinearMemory } from './linear-memories.ts'
-import { assertAcceleration, checkPlausibleLength, lz4CompressBound } from './lz4-block.ts'
-import { decompressOrThrow, instantiateLz4, type Lz4Kernels } from './lz4-kernels.ts'
-import { encodedLength } from './memcomparable.ts'
+import { assertAcceleration, lz4CompressBound } from './lz4-block.ts'
+import { instantiateLz4, type Lz4Kernels } from './lz4-kernels.ts'
 import { type WasmGlobal, type WasmMemory, type WasmModule, webAssembly } from './web-assembly.ts'
 
 /** Size of a page of linear memory. */
@@ -21,9 +20,6 @@ const minMemoryBytes = 2 * pageBytes
  */
 const memoryBytesLimit = 2 ** 32 - pageBytes
 
-/** The error kinds that assembly/memcomparable.ts reports, indexed by error code. */
-const errorKinds: readonly MemcomparableError['reason'][] = ['truncated', 'marker', 'padding']
-
 /**
  * Exports of the compiled module. WebAssembly returns integers as signed values. Only the tests check that this type
  * matches assembly/.
@@ -37,9 +33,6 @@ interface KernelExports {
   crc32(pointer: number, length: number, seed: number): number
   crc32c(pointer: number, length: number, seed: number): number
   crc64(pointer: number, length: number, seed: bigint): bigint
-  encodeBytes(source: number, length: number, target: number): number
-  decodeBytes(source: number, available: number, target: number): number
-  compare(left: number, leftLength: number, right: number, rightLength: number): number
 }
 
 /** Options of {@link createKernels} and {@link loadKernels}. */
@@ -49,7 +42,7 @@ export interface KernelsOptions {
 }
 
 /**
- * An instance of the WASM kernels: the checksum, key encoding and LZ4 routines. The first 96 KiB of its linear memory
+ * An instance of the WASM kernels: the checksums and LZ4 compression. The first 96 KiB of its linear memory
  * are reserved for lookup tables and for a 27 KiB scratch buffer through which JavaScript byte arrays are copied. The
  * rest is an arena that the caller manages. Calls are synchronous and stateless. The memory is freed when the instance
  * is garbage-collected.
@@ -77,22 +70,8 @@ export interface Kernels {
   crc32c(data: Uint8Array, seed?: number): number
   crc64(data: Uint8Array, seed?: bigint): bigint
 
-  /** Checksums of bytes that are already in `memory`: nothing is copied. */
+  /** CRC-32 of bytes that are already in `memory`: nothing is copied. */
   crc32At(pointer: number, length: number, seed?: number): number
-  crc32cAt(pointer: number, length: number, seed?: number): number
-  crc64At(pointer: number, length: number, seed?: bigint): bigint
-
-  /** Encodes the key at `source` to `target`, and returns the encoding's length in bytes. The two must not overlap. */
-  encodeBytesAt(source: number, length: number, target: number): number
-  /**
-   * Decodes the encoding at `source` to `target`, which may be the same address, and returns the key's length in bytes.
-   * Pass that length to `encodedLength` to get the number of bytes consumed. Reads at most `available` bytes;
-   * `available` must be below 2^29. On malformed input, throws `MemcomparableError` before writing anything; the
-   * error's offset is relative to `source`.
-   */
-  decodeBytesAt(source: number, available: number, target: number): number
-  /** Orders two byte strings as core's `compareBytes` does. */
-  compareAt(left: number, leftLength: number, right: number, rightLength: number): number
 
   /**
    * Compresses the bytes at `source` to an LZ4 block at `target`, and returns the block's length. The target needs
@@ -101,12 +80,6 @@ export interface Kernels {
    * millisecond.
    */
   lz4CompressAt(source: number, length: number, target: number, acceleration?: number): number
-  /**
-   * Decompresses the block of `length` bytes at `source` to `rawLength` bytes at `target`; the two must not overlap. On
-   * a malformed block, throws core's `CompressedBlockError` and leaves the bytes at `target` unspecified. Safe for
-   * untrusted input: nothing outside the two ranges is read or written.
-   */
-  lz4DecompressAt(source: number, length: number, target: number, rawLength: number): void
 }
 
 const kernelsOptionsCheck = is.options<KernelsOptions>({ maxMemoryBytes: is.nonNegative })
@@ -150,7 +123,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
   )
   const exports = allocateLinearMemory(() => new (webAssembly().Instance)(module)).exports as KernelExports
   exports.initialize()
-  const { memory, crc32, crc32c, crc64, encodeBytes, decodeBytes, compare } = exports
+  const { memory, crc32, crc32c, crc64 } = exports
   const onGrown = trackLinearMemory(memory)
   const arenaStart = exports.arenaStart.value
   const scratchStart = exports.scratchStart.value
@@ -234,33 +207,6 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
       if (length >= minFoldBytes) return foldedCrc32(pointer, length, seed)
       return crc32(pointer, length, seed) >>> 0
     },
-    crc32cAt(pointer, length, seed = 0) {
-      assertInBounds(pointer, length)
-      return crc32c(pointer, length, seed) >>> 0
-    },
-    crc64At(pointer, length, seed = 0n) {
-      assertInBounds(pointer, length)
-      return BigInt.asUintN(64, crc64(pointer, length, seed))
-    },
-    encodeBytesAt(source, length, target) {
-      assertInBounds(source, length)
-      assertInBounds(target, encodedLength(length))
-      return encodeBytes(source, length, target)
-    },
-    decodeBytesAt(source, available, target) {
-      assertInBounds(source, available)
-      // Length of the longest key that this many bytes can encode.
-      assertInBounds(target, Math.floor(available / 9) * 8)
-      assert(available < 2 ** 29, 'available must be less than 2^29 bytes')
-      const length = decodeBytes(source, available, target)
-      if (length < 0) throw new MemcomparableError(~length >>> 2, errorKinds[~length & 3]!)
-      return length
-    },
-    compareAt(left, leftLength, right, rightLength) {
-      assertInBounds(left, leftLength)
-      assertInBounds(right, rightLength)
-      return compare(left, leftLength, right, rightLength)
-    },
     lz4CompressAt(source, length, target, acceleration = 1) {
       const bound = lz4CompressBound(length)
       assertInBounds(source, length)
@@ -268,13 +214,6 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
       assertDisjoint(source, length, target, bound)
       assertAcceleration(acceleration)
       return lz4().lz4Compress(source, length, target, acceleration) >>> 0
-    },
-    lz4DecompressAt(source, length, target, rawLength) {
-      assertInBounds(source, length)
-      checkPlausibleLength(length, rawLength)
-      assertInBounds(target, rawLength)
-      assertDisjoint(source, length, target, rawLength)
-      decompressOrThrow(lz4(), source, length, target, rawLength)
     },
   }
 }

@@ -36,8 +36,8 @@ describe('kernels on bytes in their own memory', () =>
         }
         return {
           crc32: (data, seed) => kernels.crc32At(pointer, place(data), seed),
-          crc32c: (data, seed) => kernels.crc32cAt(pointer, place(data), seed),
-          crc64: (data, seed) => kernels.crc64At(pointer, place(data), seed),
+          crc32c: kernels.crc32c,
+          crc64: kernels.crc64,
         }
       },
     },

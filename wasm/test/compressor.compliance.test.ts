@@ -3,6 +3,7 @@ import type { Compressor } from '@stratakv/core'
 import { compressorCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
 import { createCompressor, createKernels, createReferenceCompressor, type Kernels, loadKernels } from '../src/index.ts'
+import { arenaDecompressor } from './arena-decompressor.ts'
 
 describe('reference implementation', () =>
   compressorCompliance({ describe, it, expect }, { create: createReferenceCompressor }))
@@ -33,6 +34,7 @@ function inArena(kernels: Kernels): Compressor {
     return kernels.view().slice(target, target + kernels.lz4CompressAt(source, data.length, target, acceleration))
   }
   const reference = createReferenceCompressor()
+  const decompressAt = arenaDecompressor(kernels)
   return {
     compressBound: reference.compressBound,
     compress,
@@ -47,7 +49,7 @@ function inArena(kernels: Kernels): Compressor {
       const source = kernels.arenaStart
       const target = kernels.view().length - Math.min(rawLength, 255 * block.length)
       kernels.view().set(block, source)
-      kernels.lz4DecompressAt(source, block.length, target, rawLength)
+      decompressAt(source, block.length, target, rawLength)
       return kernels.view().slice(target)
     },
   }

@@ -1,16 +1,8 @@
 import { crc32 } from 'node:zlib'
 import { AssertionError } from '@stratakv/core'
-import { toHex } from '@stratakv/core/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import {
-  createKernels,
-  createReferenceChecksum,
-  decodeBytes,
-  encodeBytes,
-  KernelMemoryError,
-  MemcomparableError,
-} from '../src/index.ts'
+import { createKernels, createReferenceChecksum, KernelMemoryError } from '../src/index.ts'
 
 describe('kernels', () => {
   it('match the reference implementations for any bytes and seed', () => {
@@ -64,53 +56,6 @@ describe('kernels', () => {
     }
   })
 
-  it('report the same fault as the reference implementation for malformed encodings', () => {
-    const kernels = createKernels()
-    kernels.reserveArena(1024)
-    const key = fc.uint8Array({ maxLength: 40 })
-    fc.assert(
-      fc.property(key, fc.nat(60), fc.nat(255), fc.nat(60), (bytes, at, value, cut) => {
-        const encoded = encodeBytes(bytes)
-        encoded[at % encoded.length] = value
-        const input = encoded.subarray(0, cut)
-        kernels.view().set(input, kernels.arenaStart)
-        const byReference = outcome(() => toHex(decodeBytes(input).key))
-        const byKernel = outcome(() => {
-          const target = kernels.arenaStart + 512
-          const length = kernels.decodeBytesAt(kernels.arenaStart, input.length, target)
-          return toHex(kernels.view().subarray(target, target + length))
-        })
-        expect(byKernel).toEqual(byReference)
-      }),
-      { numRuns: 1000 },
-    )
-  })
-
-  it('decode in place', () => {
-    const kernels = createKernels()
-    kernels.reserveArena(64)
-    const key = Uint8Array.from({ length: 21 }, (_, index) => index + 1)
-    const encoded = encodeBytes(key)
-    kernels.view().set(encoded, kernels.arenaStart)
-    expect(kernels.decodeBytesAt(kernels.arenaStart, encoded.length, kernels.arenaStart)).toBe(21)
-    expect(kernels.view().slice(kernels.arenaStart, kernels.arenaStart + 21)).toEqual(key)
-  })
-
-  it('write nothing when decoding fails', () => {
-    const kernels = createKernels()
-    kernels.reserveArena(64)
-    const encoded = encodeBytes(Uint8Array.from({ length: 9 }, () => 7))
-    encoded[16] = 1
-    kernels.view().set(encoded, kernels.arenaStart)
-    expect(() => kernels.decodeBytesAt(kernels.arenaStart, 18, kernels.arenaStart + 32)).toThrow(MemcomparableError)
-    expect(
-      kernels
-        .view()
-        .subarray(kernels.arenaStart + 32, kernels.arenaStart + 64)
-        .every((byte) => byte === 0),
-    ).toBe(true)
-  })
-
   it('write nothing into the arena for bytes that come from JavaScript', () => {
     const kernels = createKernels()
     kernels.reserveArena(65536)
@@ -139,7 +84,7 @@ describe('kernels', () => {
     kernels.memory.grow(1)
     expect(kernels.crc32(data)).toBe(0xcbf43926)
     kernels.memory.grow(1)
-    expect(kernels.crc64At(kernels.arenaStart, 9)).toBe(0x995dc9bbdf1939fan)
+    expect(kernels.crc64(data)).toBe(0x995dc9bbdf1939fan)
   })
 
   it('reject an arena above the limit, and stay unchanged', () => {
@@ -167,20 +112,6 @@ describe('kernels', () => {
       [Number.NaN, 1],
     ] as const) {
       expect(() => kernels.crc32At(pointer, length)).toThrow(AssertionError)
-      expect(() => kernels.crc64At(pointer, length)).toThrow(AssertionError)
-      expect(() => kernels.encodeBytesAt(pointer, length, kernels.arenaStart)).toThrow(AssertionError)
-      expect(() => kernels.decodeBytesAt(pointer, length, kernels.arenaStart)).toThrow(AssertionError)
-      expect(() => kernels.compareAt(pointer, length, kernels.arenaStart, 1)).toThrow(AssertionError)
     }
-    expect(() => kernels.encodeBytesAt(kernels.arenaStart, 8, end - 17)).toThrow(AssertionError)
   })
 })
-
-function outcome(run: () => string): unknown {
-  try {
-    return run()
-  } catch (error) {
-    if (error instanceof MemcomparableError) return { reason: error.reason, offset: error.offset }
-    throw error
-  }
-}

@@ -4,6 +4,7 @@ import type { FuzzTarget } from '@stratakv/testkit/internal'
 import { createKernels } from '../src/kernels.ts'
 import { lz4CompressBound } from '../src/lz4-block.ts'
 import { createReferenceCompressor } from '../src/reference/compressor.ts'
+import { arenaDecompressor } from './arena-decompressor.ts'
 
 const maxInputBytes = 2048
 /** Maximum raw length that an input can request: its first two bytes hold a 13-bit length. */
@@ -13,6 +14,7 @@ const guardBytes = 64
 const guardByte = 0xa5
 
 const kernels = createKernels()
+const decompressAt = arenaDecompressor(kernels)
 /** The block ends one guard length before the target. */
 const target = kernels.arenaStart + maxInputBytes + 2 * guardBytes
 kernels.reserveArena(target + rawLengthMask + guardBytes - kernels.arenaStart)
@@ -33,7 +35,7 @@ function byKernel(block: Uint8Array, rawLength: number): Uint8Array | Compressed
   view.set(block, source)
   let failure: CompressedBlockError | undefined
   try {
-    kernels.lz4DecompressAt(source, block.length, target, rawLength)
+    decompressAt(source, block.length, target, rawLength)
   } catch (error) {
     if (!(error instanceof CompressedBlockError)) throw error
     failure = error

@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import { compressSync, uncompressSync } from 'lz4-napi'
 import { describe, expect, it } from 'vitest'
 import { createCompressor, createKernels, createReferenceCompressor, lz4CompressBound } from '../src/index.ts'
+import { arenaDecompressor } from './arena-decompressor.ts'
 
 /** Random data from few distinct bytes and repeated pieces. It has matches of all lengths and distances, also overlapping ones. */
 const repetitive = fc
@@ -122,6 +123,7 @@ describe('LZ4 kernels', () => {
   it('touch nothing outside their target, whatever a block contains', () => {
     const kernels = createKernels()
     kernels.reserveArena(16_384)
+    const decompressAt = arenaDecompressor(kernels)
     const source = kernels.arenaStart
     const target = source + 8_192
     const reference = createReferenceCompressor()
@@ -132,7 +134,7 @@ describe('LZ4 kernels', () => {
         const view = kernels.view()
         view.fill(0xa5, source)
         view.set(block, source)
-        outcomeOf(() => kernels.lz4DecompressAt(source, block.length, target, rawLength))
+        outcomeOf(() => decompressAt(source, block.length, target, rawLength))
         expect(toHex(view.subarray(source, source + block.length))).toBe(toHex(block))
         expect(view.subarray(source + block.length, target).every((byte) => byte === 0xa5)).toBe(true)
         expect(view.subarray(target + rawLength, source + 16_384).every((byte) => byte === 0xa5)).toBe(true)
@@ -170,14 +172,10 @@ describe('LZ4 kernels', () => {
       [Number.NaN, 1],
     ] as const) {
       expect(() => kernels.lz4CompressAt(pointer, length, arenaStart)).toThrow(AssertionError)
-      expect(() => kernels.lz4DecompressAt(pointer, length, arenaStart, 1)).toThrow(AssertionError)
-      expect(() => kernels.lz4DecompressAt(arenaStart, 1, pointer, length)).toThrow(AssertionError)
     }
     expect(() => kernels.lz4CompressAt(arenaStart, 100, end - lz4CompressBound(100) + 1)).toThrow('in linear memory')
     expect(() => kernels.lz4CompressAt(arenaStart, 100, arenaStart + 99)).toThrow('must not overlap')
     expect(() => kernels.lz4CompressAt(arenaStart + 115, 100, arenaStart)).toThrow('must not overlap')
-    expect(() => kernels.lz4DecompressAt(arenaStart, 100, arenaStart + 99, 5)).toThrow('must not overlap')
-    expect(() => kernels.lz4DecompressAt(arenaStart + 4, 100, arenaStart, 5)).toThrow('must not overlap')
   })
 
   it('reject a bound request above the maximum block size', () => {

@@ -1,25 +1,16 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import type { FuzzTarget } from '@stratakv/testkit/internal'
 import { MemcomparableError } from '../src/errors.ts'
-import { createKernels } from '../src/kernels.ts'
+import { decodePackedKeys } from '../src/key-batches.ts'
 import { type DecodedBytes, decodeBytes, encodeBytes } from '../src/memcomparable.ts'
 
-const kernels = createKernels()
 const maxInputBytes = 2048
-kernels.reserveArena(2 * maxInputBytes)
 
-/** Decodes with the kernel: returns the key, or the error. */
-function byKernel(input: Uint8Array): Uint8Array | { readonly offset: number; readonly reason: string } {
-  const source = kernels.arenaStart
-  const target = source + maxInputBytes
-  kernels.view().set(input, source)
-  try {
-    const length = kernels.decodeBytesAt(source, input.length, target)
-    return kernels.view().slice(target, target + length)
-  } catch (error) {
-    if (error instanceof MemcomparableError) return { offset: error.offset, reason: error.reason }
-    throw error
-  }
+/** Decodes with the kernel for batches. Returns `undefined` unless the input is exactly one encoded key. */
+function byKernel(input: Uint8Array): Uint8Array | undefined {
+  const lengths = Int32Array.of(input.length)
+  const target = new Uint8Array(input.length)
+  return decodePackedKeys(input, lengths, 1, target) ? target.subarray(0, lengths[0]) : undefined
 }
 
 export const memcomparableTarget: FuzzTarget<DecodedBytes> = {
@@ -31,10 +22,10 @@ export const memcomparableTarget: FuzzTarget<DecodedBytes> = {
     const found = byKernel(input)
     try {
       const decoded = decodeBytes(input)
-      deepStrictEqual(found, decoded.key)
+      deepStrictEqual(found, decoded.next === input.length ? decoded.key : undefined)
       return decoded
     } catch (error) {
-      if (error instanceof MemcomparableError) deepStrictEqual(found, { offset: error.offset, reason: error.reason })
+      if (error instanceof MemcomparableError) deepStrictEqual(found, undefined)
       throw error
     }
   },

@@ -2,54 +2,8 @@ import { compareBytes, concatBytes, equalBytes } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { createKernels, type DecodedBytes, decodeBytes, encodeBytes, MemcomparableError } from '../src/index.ts'
+import { decodeBytes, encodeBytes, MemcomparableError } from '../src/index.ts'
 import { encodeBytesInto, encodedLength } from '../src/memcomparable.ts'
-
-/** The common interface of both implementations, in the form of the TypeScript one. */
-interface Codec {
-  encode(key: Uint8Array): Uint8Array
-  decode(encoded: Uint8Array, offset?: number): DecodedBytes
-  compare(left: Uint8Array, right: Uint8Array): number
-}
-
-/** The kernels, with source and target against the two ends of the arena: a byte read or written too far would trap. */
-function kernelCodec(): Codec {
-  const kernels = createKernels({ maxMemoryBytes: 2 * 65536 })
-  kernels.reserveArena(2 * 65536 - kernels.arenaStart)
-  const atEnd = (data: Uint8Array): number => {
-    const pointer = kernels.view().length - data.length
-    kernels.view().set(data, pointer)
-    return pointer
-  }
-  return {
-    encode(key) {
-      const target = kernels.arenaStart
-      const length = kernels.encodeBytesAt(atEnd(key), key.length, target)
-      return kernels.view().slice(target, target + length)
-    },
-    decode(encoded, offset = 0) {
-      const available = encoded.length - offset
-      const source = atEnd(encoded) + offset
-      const target = kernels.arenaStart
-      try {
-        const length = kernels.decodeBytesAt(source, available, target)
-        return { key: kernels.view().slice(target, target + length), next: offset + encodedLength(length) }
-      } catch (error) {
-        if (error instanceof MemcomparableError) throw new MemcomparableError(error.offset + offset, error.reason)
-        throw error
-      }
-    },
-    compare(left, right) {
-      kernels.view().set(left, kernels.arenaStart)
-      return kernels.compareAt(kernels.arenaStart, left.length, atEnd(right), right.length)
-    },
-  }
-}
-
-const codecs: readonly (readonly [name: string, create: () => Codec])[] = [
-  ['reference', () => ({ encode: encodeBytes, decode: decodeBytes, compare: compareBytes })],
-  ['kernel', kernelCodec],
-]
 
 /** From the format's description and from keys that TiKV stores. */
 const golden: readonly (readonly [key: string, encoded: string])[] = [
@@ -82,18 +36,16 @@ function fromHex(hex: string): Uint8Array {
   return Uint8Array.from(hex.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
 }
 
-describe.each(codecs)('memcomparable bytes by %s', (_name, create) => {
-  const { encode, decode, compare } = create()
-
+describe('memcomparable bytes', () => {
   it.each(golden)('key %j encodes to %s and back', (key, encoded) => {
-    expect(toHex(encode(fromHex(key)))).toBe(encoded)
-    expect(toHex(decode(fromHex(encoded)).key)).toBe(key)
+    expect(toHex(encodeBytes(fromHex(key)))).toBe(encoded)
+    expect(toHex(decodeBytes(fromHex(encoded)).key)).toBe(key)
   })
 
   it.each(malformed)('rejects %j: %s at %i', (encoded, reason, offset) => {
     const expected = expect.objectContaining({ code: 'WASM_MEMCOMPARABLE_MALFORMED', reason, offset })
-    expect(() => decode(fromHex(encoded))).toThrow(MemcomparableError)
-    expect(() => decode(fromHex(encoded))).toThrow(expected)
+    expect(() => decodeBytes(fromHex(encoded))).toThrow(MemcomparableError)
+    expect(() => decodeBytes(fromHex(encoded))).toThrow(expected)
   })
 
   it('round-trips any key between any neighbours', () => {
@@ -103,9 +55,9 @@ describe.each(codecs)('memcomparable bytes by %s', (_name, create) => {
         fc.uint8Array({ maxLength: 20 }),
         fc.uint8Array(),
         (key, before, after) => {
-          const encoded = encode(key)
+          const encoded = encodeBytes(key)
           expect(encoded.length).toBe(encodedLength(key.length))
-          const decoded = decode(concatBytes(before, encoded, after), before.length)
+          const decoded = decodeBytes(concatBytes(before, encoded, after), before.length)
           expect(decoded.next).toBe(before.length + encoded.length)
           expect(toHex(decoded.key)).toBe(toHex(key))
         },
@@ -120,12 +72,11 @@ describe.each(codecs)('memcomparable bytes by %s', (_name, create) => {
     fc.assert(
       fc.property(key, key, timestamp, timestamp, (left, right, leftTimestamp, rightTimestamp) => {
         const expected = Math.sign(compareBytes(left, right))
-        expect(Math.sign(compare(left, right))).toBe(expected)
-        expect(Math.sign(compare(encode(left), encode(right)))).toBe(expected)
+        expect(Math.sign(compareBytes(encodeBytes(left), encodeBytes(right)))).toBe(expected)
         if (expected !== 0) {
-          const leftStored = concatBytes(encode(left), leftTimestamp)
-          const rightStored = concatBytes(encode(right), rightTimestamp)
-          expect(Math.sign(compare(leftStored, rightStored))).toBe(expected)
+          const leftStored = concatBytes(encodeBytes(left), leftTimestamp)
+          const rightStored = concatBytes(encodeBytes(right), rightTimestamp)
+          expect(Math.sign(compareBytes(leftStored, rightStored))).toBe(expected)
         }
       }),
       { numRuns: 500 },
@@ -138,9 +89,9 @@ describe.each(codecs)('memcomparable bytes by %s', (_name, create) => {
       fc.property(fc.array(byte, { maxLength: 30 }), (bytes) => {
         const encoded = Uint8Array.from(bytes)
         try {
-          const { key, next } = decode(encoded)
+          const { key, next } = decodeBytes(encoded)
           expect(next).toBeLessThanOrEqual(encoded.length)
-          expect(equalBytes(encode(key), encoded.subarray(0, next))).toBe(true)
+          expect(equalBytes(encodeBytes(key), encoded.subarray(0, next))).toBe(true)
         } catch (error) {
           if (!(error instanceof MemcomparableError)) throw error
           expect(error.offset).toBeLessThanOrEqual(encoded.length)
