@@ -22,10 +22,10 @@ export async function readPolicy(records: ClusterRecords): Promise<Policy> {
   const grants = found.filter(({ name }) => name.startsWith(grantRecords.prefix))
 
   // A malformed record gets its strictest meaning. Throwing instead would keep revocations from taking effect.
-  const version = (storedVersion && apiVersionRecord.tryDecode(storedVersion.text)) ?? 'V2'
+  const version = storedVersion && apiVersionRecord.tryDecode(storedVersion.text)
   return {
     mode: mode && (accessModeRecord.tryDecode(mode.text) ?? 'enforce'),
-    hasKeyspaces: apiVersionNamed(version)?.hasKeyspaces ?? true,
+    hasKeyspaces: apiVersionNamed(version ?? '')?.hasKeyspaces ?? true,
     grants: new Map(grants.map(({ name, text }) => [grantRecords.idOf(name), text])),
   }
 }

@@ -1,3 +1,4 @@
+import { maxKeyspaceId } from '@stratakv/api-v2'
 import { check, parseChoice } from './fields.ts'
 import { defineFamily, defineRecord, type RecordFamily, removeIt, type TypedRecord } from './record.ts'
 
@@ -30,7 +31,6 @@ export interface Grant {
 }
 
 const grantPattern = /^(?:(member|admin|tidb|backup)|(read|write):([-\w]{1,20}):(\d{1,8}))$/
-const maxKeyspaceId = 0xff_ffff
 
 /** The grants of each identity, such as `backup write:shop:1`. The record stays after the last revocation. */
 export const grantRecords: RecordFamily<string, readonly Grant[]> = defineFamily(
