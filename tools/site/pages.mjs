@@ -127,6 +127,7 @@ export function sidebars(benchmarks) {
   const results = benchmarks.map((name) => ({ text: name, link: `/benchmarks/${name}.html` }))
   const conceptGroup = group('Concepts', [
     item('docs/architecture.md'),
+    item('docs/source-map.md'),
     ...itemsOf('docs/concepts', concepts),
     ...unlisted('docs/concepts', concepts),
   ])
@@ -135,6 +136,7 @@ export function sidebars(benchmarks) {
   return {
     ...readReference().sidebars,
     '/architecture': conceptSidebar,
+    '/source-map': conceptSidebar,
     '/concepts/': conceptSidebar,
     '/reference/': conceptSidebar,
     '/benchmarks/': [
@@ -170,7 +172,7 @@ export function sidebars(benchmarks) {
         'Project',
         [
           ...pagesMatching(/^(?!README)[A-Z]+\.md$/).map((file) => item(file)),
-          ...unlisted('docs', [...references, 'index', 'architecture']),
+          ...unlisted('docs', [...references, 'index', 'architecture', 'source-map']),
         ],
         true,
       ),

@@ -31,7 +31,7 @@ export default defineConfig({
     logo: { src: '/favicon.svg', alt: '' },
     nav: [
       { text: 'Guides', link: '/guides/getting-started.html', activeMatch: '^/(guides|implement|examples)/' },
-      { text: 'Concepts', link: '/architecture.html', activeMatch: '^/(concepts/|architecture)' },
+      { text: 'Concepts', link: '/architecture.html', activeMatch: '^/(concepts/|architecture|source-map)' },
       { text: 'Benchmarks', link: '/benchmarks/', activeMatch: '^/benchmarks/' },
       { text: 'Packages', link: '/packages/', activeMatch: '^/packages/' },
       { text: 'API', link: '/api/', activeMatch: '^/api/' },
