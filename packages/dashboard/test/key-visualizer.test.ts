@@ -45,6 +45,7 @@ describe('a region boundary key', () => {
 
   it('shows a keyspace ID above 65,535', () => {
     expect(formatBoundary(hex('x\x01\0\x02a\0\0\0\xfc'))).toBe('keyspace 65538: a')
+    expect(decodeRegionKey(hex('row\0abc\0\xfe')).keyspace, 'a key of API V1').toBeUndefined()
   })
 
   it('has a label for the unbounded start and end', () => {

@@ -1,5 +1,8 @@
-import { keyspacePrefixBytes, splitKeyspaceKey } from '@stratakv/api-v2'
+import { splitKeyspaceKey } from '@stratakv/api-v2'
 import { formatKey, isTupleKey } from '../../src/internal.ts'
+
+/** A key of API V1, such as `row1`, may also start with a mode byte. Its text then reads as an ID above this one. */
+const maxPlausibleKeyspaceId = 2_000_000
 
 /** A region boundary key, decoded for display. */
 export interface RegionKey {
@@ -23,10 +26,8 @@ export function decodeRegionKey(hex: string): RegionKey {
   const decoded = decodeMemcomparable(encoded)
   const key = decoded ?? encoded
   const parts = decoded && splitKeyspaceKey(decoded)
-  // A key of API V1, such as `row1`, may also start with a mode byte. Unlike such text, the prefix of every keyspace with
-  // an ID below two million contains a control character.
-  const isText = key.subarray(0, keyspacePrefixBytes).every((byte) => byte >= 0x20)
-  if (parts === undefined || isText) return { keyspace: undefined, mode: undefined, text: formatUserKey(key) }
+  if (parts === undefined || parts.keyspaceId > maxPlausibleKeyspaceId)
+    return { keyspace: undefined, mode: undefined, text: formatUserKey(key) }
   return { keyspace: parts.keyspaceId, mode: parts.mode, text: formatUserKey(parts.userKey) }
 }
 
