@@ -34,7 +34,7 @@ export function compose(modules: readonly Module[] = [], parts: Parts = {}): Com
   const all = [...defaults, ...modules.filter((module) => !defaults.includes(module))]
   const givenParts = Object.entries(parts).filter(([, factory]) => factory !== undefined)
   return {
-    modules: all.map((module) => (module.setup === gc().setup ? embeddedGc() : module)),
+    modules: all.map((module) => (module.setup === gc().setup ? { ...module, setup: embeddedGc().setup } : module)),
     parts: Object.fromEntries(givenParts),
     components: [...modules.map(({ name }) => `module ${name}`), ...givenParts.map(([name]) => `part ${name}`).sort()],
   }

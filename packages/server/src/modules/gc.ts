@@ -27,7 +27,7 @@ export function gc(): Module<void> {
 
 function setup(node: GcContext): void {
   if (node.isEmbedded)
-    throw new CompositionError('module gc', 'an embedded database has its own. Pass gc() unchanged, or leave it out')
+    throw new CompositionError('module gc', 'an embedded database has its own, so leave this one out')
 
   let coordinator: GcCoordinator | undefined
   let worker: GcWorker | undefined
