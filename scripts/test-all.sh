@@ -15,7 +15,7 @@ check_sim() {
   node sim/dist/main.js --kept && node sim/dist/main.js --seed 1 --seeds 30 && node sim/dist/main.js --kv --seed 1 --seeds 20 &&
     node sim/dist/main.js --lasting --seed 1 --seeds 5 --minutes 6
 }
-check_fuzz() { npm run --silent fuzz -- --runs 2000 --seed 1; }
+check_fuzz() { node --conditions=stratakv-source --import ./test/run-typescript.mjs fuzz/src/main.ts --runs 2000 --seed 1; }
 check_chaos() {
   command -v go >/dev/null || return 77
   node conformance/dist/chaos/main.js --seconds 60 --access-control 1 "$@"
