@@ -11,7 +11,8 @@ export type KeyMode = 'raw' | 'txn' | 'tidb'
 export type KeyspaceMode = 'raw' | 'txn'
 
 // These bytes are stored, and TiKV's clients send them. The byte after each is the exclusive end of its range, and has
-// no mode (TiKV `components/api_version/src/api_v2.rs`).
+// no mode (TiKV `components/api_version/src/api_v2.rs`). Raw keys must sort before transactional keys: a restore locates
+// both with `TikvClient.import`, which sees no region after the transactional keys.
 export const modeBytes = { raw: 0x72, txn: 0x78 } as const
 const tidbBytes = { meta: 0x6d, table: 0x74 } as const
 
