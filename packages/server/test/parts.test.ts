@@ -194,6 +194,15 @@ describe('a part factory', () => {
     expect(error.message).toContain(`parts.${name}()`)
   })
 
+  it('for an API version that does not state its capabilities is rejected', async () => {
+    const apiVersion: Parts['apiVersion'] = async ({ createDefault }) => ({
+      ...(await createDefault()),
+      hasTransactions: undefined as never,
+    })
+    const error = await failedRestart({ parts: { apiVersion } })
+    expect(error.message).toContain('parts.apiVersion().hasTransactions')
+  })
+
   it('for the listener that throws fails serve and closes its port', async () => {
     let address = ''
     const listener: Parts['listener'] = async ({ createDefault }) => {
