@@ -53,6 +53,8 @@ async function bundleSources(packages: string, rewrite: Plugin): Promise<{ code:
         if (path === '@stratakv/server/internal/embedded') return undefined
         if (!path.startsWith('.')) return share(path)
         const file = relative(packages, resolve(resolveDir, path)).replaceAll(sep, '/')
+        // The platform replaces this module, and can replace only a shared one.
+        if (file === 'kv/src/compile-cache.ts') return share(`./${file}`)
         return perProcessSources.some((prefix) => file.startsWith(prefix)) ? undefined : share(`./${file}`)
       })
     },
