@@ -65,7 +65,7 @@ function placeAllKeys(source: RestoreSource, target: RestoreTarget): Placement {
   const { into } = target
   const targetFormat = apiVersionNamed(target.apiVersion)
   const ranges = rangesOf(apiVersion, scope)
-  const groups = source.groups.filter(({ range }) => clip(ranges, range).length > 0)
+  const groups = source.groups.filter((group) => group.ranges.some((range) => clip(ranges, range).length > 0))
   if (into !== undefined && !targetFormat.hasKeyspaces)
     throw new InvalidArgumentError('options.into', `does not apply: the cluster has API ${target.apiVersion}`)
   if (!targetFormat.hasTtl && groups.some(({ canExpire }) => canExpire))

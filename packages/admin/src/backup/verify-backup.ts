@@ -1,5 +1,5 @@
 import { keyModeOf, keyspaceIdOfOwner, keyspacePrefix } from '@stratakv/api-v2'
-import { modeRangeOf, prefixNumberOf } from '@stratakv/api-v2/internal'
+import { prefixNumberOf } from '@stratakv/api-v2/internal'
 import { type Clock, compareBytes, type KeyRange, physicalMs } from '@stratakv/core'
 import type { BackupChain } from './backup-chain.ts'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
@@ -13,6 +13,7 @@ import { allKeys, clip, nextKey, withPrefix } from './key-ranges.ts'
 import { type Manifest, manifestFileName, type RecordedKeyspace, totalChecksum } from './manifest.ts'
 import type { Pair } from './pair-checksum.ts'
 import type { BackupMode } from './scope.ts'
+import { tidbRanges } from './scope.ts'
 
 export interface VerifyDeps extends DataFileDeps {
   readonly fs: BackupStorage
@@ -24,7 +25,7 @@ export interface VerifyDeps extends DataFileDeps {
 export interface KeyGroup {
   readonly owner: number | 'tidb'
   readonly mode: BackupMode
-  readonly range: KeyRange
+  readonly ranges: readonly KeyRange[]
   /** True if a value has an expiry time. */
   canExpire: boolean
 }
@@ -46,9 +47,9 @@ export function groupIdOf(key: Uint8Array): number {
 
 function groupOf(key: Uint8Array): KeyGroup {
   const mode = keyModeOf(key)
-  if (mode !== 'raw' && mode !== 'txn') return { owner: 'tidb', mode: 'txn', range: modeRangeOf(key), canExpire: false }
+  if (mode !== 'raw' && mode !== 'txn') return { owner: 'tidb', mode: 'txn', ranges: tidbRanges, canExpire: false }
   const owner = keyspaceIdOfOwner(prefixNumberOf(key))!
-  return { owner, mode, range: withPrefix(keyspacePrefix(mode, owner)), canExpire: false }
+  return { owner, mode, ranges: [withPrefix(keyspacePrefix(mode, owner))], canExpire: false }
 }
 
 /**

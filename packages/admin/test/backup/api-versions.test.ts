@@ -59,6 +59,12 @@ describe('a restore into another API version', () => {
     expect(await (await backupOf(clusterOf('V2', [txn(0)])))(clusterOf('V1'))).toEqual([txn(0)])
   })
 
+  it('rejects a range of TiDB’s tables for a target without transactions, instead of restoring nothing', async () => {
+    const restore = await backupOf(clusterOf('V2', [bytes('m1'), bytes('t1')]))
+    const selection = { tidb: true, range: { start: bytes('t'), end: bytes('u') } }
+    await expect(restore(clusterOf('V1ttl'), { selection })).rejects.toHaveProperty('code', 'RESTORE_TARGET')
+  })
+
   it('is rejected if the target has no TTLs or no transactions for the data', async () => {
     const source = clusterOf('V2', [txn(0)])
     source.put(raw(0), bytes('v'), hourFromNow)
