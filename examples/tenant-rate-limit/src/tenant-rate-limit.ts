@@ -1,6 +1,5 @@
 import { keyspacePrefixBytes } from '@stratakv/api-v2'
-import type { WriteAdmission } from '@stratakv/core'
-import type { PartFactory } from '@stratakv/server'
+import type { Parts } from '@stratakv/server'
 
 /** How far a tenant may be ahead of its rate before its writes are rejected. */
 const burstMs = 1000
@@ -9,11 +8,11 @@ const burstMs = 1000
  * The part `flowControl`, with a write rate limit for each tenant in front of the default.
  * @param limits bytes per second per store, by the tenant's key prefix. The first matching prefix counts.
  */
-export function tenantRateLimit(limits: Readonly<Record<string, number>>): PartFactory<WriteAdmission> {
-  return async ({ createDefault, clock, config }) => {
+export function tenantRateLimit(limits: Readonly<Record<string, number>>): NonNullable<Parts['flowControl']> {
+  return async ({ createDefault, clock, apiVersion }) => {
     const next = await createDefault()
     // In API V2, a key starts with the prefix of its keyspace.
-    const offset = config.current['storage.api-version'] === 2 ? keyspacePrefixBytes : 0
+    const offset = apiVersion.hasKeyspaces ? keyspacePrefixBytes : 0
     const tenants = Object.entries(limits).map(([prefix, bytesPerSecond]) => {
       if (!(bytesPerSecond > 0)) throw new RangeError(`the limit of ${prefix} must be positive`)
       // `paidUntil` is the time at which the tenant's rate will have covered all its writes so far.

@@ -34,7 +34,7 @@ it('admits a tenant again at the time that it has announced, and does not count 
   let now = 5000
   const admit = vi.fn<WriteAdmission['admit']>(() => 'admitted')
   const context = {
-    config: { current: { 'storage.api-version': 1 } },
+    apiVersion: { hasKeyspaces: false },
     clock: { now: () => now },
     createDefault: async () => ({ ...unlimitedAdmission(), admit }),
   }

@@ -81,10 +81,13 @@ export interface Parts {
   /** LZ4 compression of the Raft log. Default: WebAssembly. */
   readonly compressor?: PartFactory<Compressor>
   /**
-   * Admits or delays writes. `signals` is the engine's `flowControlFactors`, which reports its backlog. Default: throttling
-   * on them, or no limit if the engine has none.
+   * Admits or delays writes. `signals` is the engine's `flowControlFactors`, which reports its backlog, and
+   * `apiVersion` is the format of the keys. Default: throttling on the signals, or no limit if the engine has none.
    */
-  readonly flowControl?: PartFactory<WriteAdmission, NodeContext & { signals: FlowControlFactors | undefined }>
+  readonly flowControl?: PartFactory<
+    WriteAdmission,
+    NodeContext & { signals: FlowControlFactors | undefined; apiVersion: ApiVersion }
+  >
   /** Holds in-memory pessimistic locks. Default: the table of `@stratakv/pessimistic-lock`. */
   readonly lockTable?: PartFactory<MemoryLockTable>
   /** Default: transactions wait for each other's locks. With `noopWaiterManager()`, a request for a locked key fails. */

@@ -1,4 +1,4 @@
-import { type Clock, type KvEngine, unlimitedAdmission } from '@stratakv/core'
+import { type ApiVersion, type Clock, type KvEngine, unlimitedAdmission } from '@stratakv/core'
 import { withComponent } from '@stratakv/core/internal'
 import type { FlowController } from '@stratakv/flow-control'
 import type { RaftStore, RaftStoreDeps } from '@stratakv/raftstore'
@@ -9,9 +9,13 @@ import { createPart } from '../parts/parts.ts'
 import type { NodeRuntime } from '../runtime/runtime.ts'
 
 /** Creates the part `flowControl`. `flowController` is that of the default, if it is in use. */
-export async function openAdmission({ parts, context, stack }: NodeRuntime, { flowControlFactors: signals }: KvEngine) {
+export async function openAdmission(
+  { parts, context, stack }: NodeRuntime,
+  { flowControlFactors: signals }: KvEngine,
+  apiVersion: ApiVersion,
+) {
   let flowController = undefined as FlowController | undefined
-  const admission = await createPart(parts, 'flowControl', { ...context, signals }, async () => {
+  const admission = await createPart(parts, 'flowControl', { ...context, signals, apiVersion }, async () => {
     if (signals === undefined) return unlimitedAdmission()
     const { openFlowControl } = await lazyImports.flowControl()
     const logger = withComponent(context.logger, 'flow-control')

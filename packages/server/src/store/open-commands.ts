@@ -41,7 +41,7 @@ export async function openCommands(
   // the flow controller close first.
   let storage: Storage | undefined
   stack.defer(() => storage?.close())
-  const { admission, flowController } = await openAdmission(runtime, raft.engine)
+  const { admission, flowController } = await openAdmission(runtime, raft.engine, apiVersion)
   const lockDeps = { clock, telemetry, placementDriver, rpc, hasKeyspaces: apiVersion.hasKeyspaces }
   const { waiterManager, lockManager } = await openLockWaits(runtime, raft.raftStore, lockDeps)
 
