@@ -26,3 +26,6 @@ it.each(['enforce', 'unknown'])('keeps a node without access control out of a cl
 })
 
 it('admits it in the mode audit', () => joinCluster('audit'))
+
+it('names the record if the mode is malformed', () =>
+  expect(joinCluster('junk')).rejects.toThrow(accessModeRecord.name))
