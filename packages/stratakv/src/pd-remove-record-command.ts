@@ -22,8 +22,9 @@ export function pdRemoveRecordCommand(): Command {
         const pd = new PdClient({ ...deps, rpc }, { endpoints: parseEndpoints(flags.pd), failFast: true })
 
         try {
-          const text = await removeMalformed(pd.records, name)
+          const { text, remedy } = await removeMalformed(pd.records, name)
           process.stdout.write(`removed ${name}, whose text was ${JSON.stringify(text)}\n`)
+          process.stdout.write(`Finish the remaining steps of its remedy: ${remedy}\n`)
         } finally {
           pd.close()
           await rpc.close()
@@ -32,13 +33,14 @@ export function pdRemoveRecordCommand(): Command {
     )
 }
 
-/** Returns the text that the record had. @throws STRATAKV_RECORD, or an error of the PD client */
-async function removeMalformed(records: ClusterRecords, name: string): Promise<string> {
+/** Returns the text that the record had, and its remedy. @throws STRATAKV_RECORD, or an error of the PD client */
+async function removeMalformed(records: ClusterRecords, name: string): Promise<{ text: string; remedy: string }> {
   for (;;) {
     const record = (await records.read(name)).find((each) => each.name === name)
     if (record === undefined) throw new CommandError('STRATAKV_RECORD', `PD has no record ${name}`)
-    if (findRecordError(record) === undefined)
+    const error = findRecordError(record)
+    if (error === undefined)
       throw new CommandError('STRATAKV_RECORD', `the record ${name} is not malformed, so it stays`)
-    if (await records.replace(name, record.revision, undefined)) return record.text
+    if (await records.replace(name, record.revision, undefined)) return { text: record.text, remedy: error.remedy }
   }
 }
