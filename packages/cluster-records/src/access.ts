@@ -7,7 +7,7 @@ export const accessRecordsPrefix = '/stratakv/access/'
 
 /** Whether denials are enforced or only logged. The record exists once a cluster has access control. */
 export const accessModeRecord: TypedRecord<'audit' | 'enforce'> = defineRecord(`${accessRecordsPrefix}mode`, {
-  remedy: 'Set it again with `stratakv access mode`.',
+  remedy: 'Set it again with `stratakv access mode`. Until then, a node starts only with access control enabled.',
   format: String,
   parse: (text) => parseChoice(text, ['audit', 'enforce']),
 })

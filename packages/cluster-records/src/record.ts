@@ -43,7 +43,7 @@ export interface TypedRecord<Value> extends RecordCodec<Value> {
 export interface RecordFamily<Id, Value> extends RecordCodec<Value> {
   /** Ends with a slash. */
   readonly prefix: string
-  /** The record with this ID, which need not exist. */
+  /** The record with this ID, which need not exist. @throws InvalidArgumentError */
   of(id: Id): TypedRecord<Value>
   /** The ID in a name that starts with `prefix`. @throws MalformedRecordError */
   idOf(name: string): Id
@@ -101,7 +101,11 @@ export function defineFamily<Id extends string | number, Value>(
   parseId: (text: string) => Id,
   format: RecordFormat<Value>,
 ): RecordFamily<Id, Value> {
-  const of = (id: Id) => defineRecord(`${prefix}${id}`, format)
+  const of = (id: Id) => {
+    if (id === undefined || attempt(parseId, String(id)) !== id)
+      throw new InvalidArgumentError('id', `is not an ID of the records in ${prefix}`)
+    return defineRecord(`${prefix}${id}`, format)
+  }
   const idOf = (name: string) => {
     const id = attempt(parseId, name.slice(prefix.length))
     if (id === undefined || name !== `${prefix}${id}`) throw new MalformedRecordError(name, `${removeIt}.`)

@@ -128,6 +128,12 @@ it.each(['x', '01', ''])('rejects the store ID %j', async (id) => {
   await expect(all.generationRecords.readAll(records)).rejects.toMatchObject({ recordName })
 })
 
+it('refuses an ID that would not be read back', () => {
+  expect(() => all.generationRecords.of('x' as never)).toThrow(InvalidArgumentError)
+  expect(() => all.generationRecords.of(-1)).toThrow(InvalidArgumentError)
+  expect(() => all.backupMarkRecords.of(undefined as never)).toThrow(InvalidArgumentError)
+})
+
 it('refuses to encode a value that would not be read back', () => {
   expect(() => all.backupMarkRecords.encode({ checkpoints: [] })).toThrow(InvalidArgumentError)
   const keyspace = { name: 'a:1 admin read:b', id: 1 }
