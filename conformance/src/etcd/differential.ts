@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
+import { startCountRecords } from '@stratakv/cluster-records'
 import { type MethodDefinition, type Rpc, RpcStatusError, systemClock, systemRandom } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { etcdKvMethods as kv, etcdLeaseMethods as lease } from '@stratakv/proto'
-import { type LeaseKeepAliveResponse, PutRequest, RangeRequest } from '@stratakv/proto/etcdserverpb'
+import { DeleteRangeRequest, type LeaseKeepAliveResponse, PutRequest, RangeRequest } from '@stratakv/proto/etcdserverpb'
 import { seededRandom } from '@stratakv/testkit'
 import { ChildProgram } from '../child-program.ts'
 import type { Suite } from '../client-suites.ts'
@@ -90,6 +91,7 @@ class Comparison {
 
   async run(roundCount: number): Promise<void> {
     const [requests, group] = [this.#requests, this.#group]
+    await this.#mirrorStartCounts()
     await this.#syncWatches()
     for (let round = 1; round <= roundCount; round++) {
       for (let count = 0; count < requestsPerRound; count++) await this.#randomRequest()
@@ -97,6 +99,7 @@ class Comparison {
       if (round % 2 === 0) {
         await group.kill(...group.addresses)
         await group.start(...group.addresses)
+        await this.#mirrorStartCounts()
       } else {
         const leader = await group.leader()
         await group.transferLeader(requests.pick(group.addresses.filter((address) => address !== leader)))
@@ -107,6 +110,21 @@ class Comparison {
       await this.#syncWatches()
     }
     await this.#expireLease()
+  }
+
+  /** Each member writes a record soon after it starts. This repeats those writes on etcd, so that the revisions agree. */
+  async #mirrorStartCounts(): Promise<void> {
+    const { addresses } = this.#group
+    const range = { key: Buffer.from(startCountRecords.prefix), rangeEnd: Buffer.from(`${startCountRecords.prefix}~`) }
+    const records = await poll(clock, maxStartMs, 'the members did not record their starts', async () => {
+      const { kvs } = await this.#rpc.unary(addresses[0]!, kv.range, RangeRequest.create(range), callOptions)
+      assert.equal(kvs.length, addresses.length)
+      return kvs
+    })
+
+    for (const { key, value } of records.toSorted((left, right) => left.modRevision - right.modRevision))
+      await this.#rpc.unary(this.#etcdAddress, kv.put, PutRequest.create({ key, value }), callOptions)
+    await this.#call(kv.deleteRange, DeleteRangeRequest.create(range))
   }
 
   async #randomRequest(): Promise<void> {
