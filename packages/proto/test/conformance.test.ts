@@ -58,6 +58,14 @@ interface File {
 const additions = [
   'cdcpb.ChangesCollected: they have no such message',
   'cdcpb.Error: ours only: 100 optional cdcpb.ChangesCollected changes_collected',
+  'raft_serverpb.RaftMessage: ours only: 101 optional uint64 applied_index',
+  'raft_serverpb.RaftMessage: ours only: 102 optional bool is_behind',
+  'raft_serverpb.RaftMessage: ours only: 103 optional bool drops_entries',
+  'raft_serverpb.RaftMessage: ours only: 104 optional bool is_log_too_long',
+  'raft_serverpb.RaftMessage: ours only: 105 optional uint64 bytes_per_second',
+  'raft_serverpb.RaftMessage: ours only: 106 optional uint64 spare_bytes_per_second',
+  'raft_serverpb.RaftMessage: ours only: 107 optional uint64 window_bytes',
+  'raft_serverpb.RaftMessage: ours only: 108 optional bool defers_snapshots',
 ]
 
 const packageRoot = new URL('..', import.meta.url)
