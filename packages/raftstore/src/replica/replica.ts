@@ -55,6 +55,17 @@ import { Waiters } from './waiters.ts'
  * commands and reads, and the lease. It does no I/O: `collect` returns what the store must persist, send and apply.
  */
 export class Replica {
+  // Apart from its Raft role, a replica is in one of these states:
+  // - uninitialized: a Raft message has created it, and it knows only the ID of its region.
+  // - needs a snapshot: it knows its region, but the data is missing or incomplete.
+  // - applying a snapshot: entered from any other state but the last. It has data once `onSnapshotApplied` is called.
+  // - has data: the engine has the region's data up to `progress.applied`.
+  // - stopped: it was removed, or its store has stopped. This state is final, and `collect` returns nothing in it.
+  //
+  // Invariants:
+  // - `#state` is never ahead of `applyTarget.state`.
+  // - `#leaderTerm` is set exactly while `#role` is leader. `#role` lags behind that of `node` until the next `collect`.
+
   readonly #meta: Peer
   readonly log: PeerStorage
   readonly node: AsyncReadyNode

@@ -71,6 +71,13 @@ import { UnsafeRecovery } from './unsafe-recovery.ts'
  * `send`, a write's `onStage` callback, and the methods of a `RegionObserver`.
  */
 export class RaftStore {
+  // A store is in one of these states:
+  // - running.
+  // - failed (`#failure`): an engine has failed, a callback has thrown, or PD has removed the store.
+  // - closed (`#isClosed`): entered from either of the others. A write that fails during the close still sets `#failure`.
+  //
+  // A store never runs again: leaving that state stops all its replicas, which then reject every request.
+
   readonly storeId: StoreId
   /**
    * @internal For this package and tests. The replicas in the table can change at any time, so other callers use
