@@ -20,15 +20,11 @@ type Result struct {
 	P50Ms         float64 `json:"p50Ms"`
 	P99Ms         float64 `json:"p99Ms"`
 	MeanBatchSize float64 `json:"meanBatchSize"`
-	// LockP50Ms and LockP99Ms are the latencies of acquiring a lock. They are set only for pessimistic transactions.
-	LockP50Ms float64 `json:"lockP50Ms,omitempty"`
-	LockP99Ms float64 `json:"lockP99Ms,omitempty"`
+	// LatenciesMs has the latency of every operation. It is set only with -interactive.
+	LatenciesMs []float64 `json:"latenciesMs,omitempty"`
 	// CPUSeconds is the user and system time of all threads of this process during the run.
 	CPUSeconds float64 `json:"cpuSeconds"`
 }
-
-// Number of keys per batch get.
-const batchKeys = 100
 
 // Number of keys per scan.
 const scanKeys = 100
@@ -40,7 +36,8 @@ func keyOf(index int) []byte {
 	return fmt.Appendf(nil, "bench%011d", index)
 }
 
-// runLoop keeps o.callers operations in flight until the duration has elapsed, or a load has written every record.
+// runLoop keeps o.callers operations in flight until the duration has elapsed, the count is reached, or a load has
+// written every record.
 func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 	run, loadCount := newRowOperation(o, server)
 	isLoad := loadCount > 0
@@ -51,7 +48,15 @@ func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 		}
 		loadCount = o.records
 	}
-	var next, scheduledCount, retries atomic.Int64
+	count := o.count
+	if isLoad {
+		count = loadCount
+	}
+	valueSize := o.valueSize
+	if o.operation == "txn-lock" {
+		valueSize *= lockedKeys
+	}
+	var next, retries atomic.Int64
 	latencies := make([][]time.Duration, o.callers)
 	errs := make([]error, o.callers)
 	var hasFailed atomic.Bool
@@ -61,20 +66,22 @@ func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 	for caller := range o.callers {
 		callers.Go(func() {
 			random := rand.New(rand.NewSource(o.seed*1_000_003 + int64(caller)))
-			value := make([]byte, o.valueSize)
-			random.Read(value)
+			value := make([]byte, valueSize)
 			for !hasFailed.Load() {
-				index := random.Intn(o.records)
-				if isLoad {
-					index = int(next.Add(1)) - 1
-				}
-				if (isLoad && index >= loadCount) || (!isLoad && time.Since(start) >= o.duration) {
+				number := int(next.Add(1)) - 1
+				if (count > 0 && number >= count) || (count == 0 && time.Since(start) >= o.duration) {
 					return
 				}
+				index := random.Intn(o.records)
+				if isLoad {
+					index = number
+				}
+				// A repeated value would be compressed away.
+				random.Read(value)
 				startedAt := time.Now()
 				if o.rate > 0 && !isLoad {
 					// Latency counts from the scheduled start, to avoid coordinated omission.
-					startedAt = start.Add(time.Duration(float64(scheduledCount.Add(1)-1) / o.rate * float64(time.Second)))
+					startedAt = start.Add(time.Duration(float64(number) / o.rate * float64(time.Second)))
 					time.Sleep(time.Until(startedAt))
 				}
 				retryCount, err := run(ctx, index, value)
@@ -110,10 +117,9 @@ func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 		MeanBatchSize: server.MeanBatchSize(),
 		CPUSeconds:    cpu,
 	}
-	if locker, ok := server.(Locker); ok {
-		if locks := locker.TakeLockTimes(); len(locks) > 0 {
-			slices.Sort(locks)
-			result.LockP50Ms, result.LockP99Ms = milliseconds(locks[len(locks)/2]), milliseconds(locks[len(locks)*99/100])
+	if o.interactive {
+		for _, latency := range all {
+			result.LatenciesMs = append(result.LatenciesMs, milliseconds(latency))
 		}
 	}
 	return result, nil
@@ -135,18 +141,6 @@ func newOperation(o options, server Server) (run operation, isLoad bool, err err
 			found, err := server.Get(ctx, keyOf(index))
 			if err == nil {
 				err = checkSize(found, value)
-			}
-			return 0, err
-		}, false, nil
-	case "raw-batch-get":
-		return func(ctx context.Context, index int, value []byte) (int, error) {
-			keys := make([][]byte, batchKeys)
-			for at := range keys {
-				keys[at] = keyOf((index + at) % o.records)
-			}
-			found, err := server.BatchGet(ctx, keys)
-			for at := 0; err == nil && at < len(keys); at++ {
-				err = checkSize(found[at], value)
 			}
 			return 0, err
 		}, false, nil
@@ -174,10 +168,6 @@ func newOperation(o options, server Server) (run operation, isLoad bool, err err
 		return func(ctx context.Context, index int, value []byte) (int, error) {
 			return server.ReadModifyWrite(ctx, keyOf(index), value)
 		}, false, nil
-	case "txn-two":
-		return func(ctx context.Context, index int, value []byte) (int, error) {
-			return server.TxnPutTwo(ctx, keyOf(index), keyOf((index+o.records/2)%o.records), value)
-		}, false, nil
 	case "txn-lock":
 		locker, ok := server.(Locker)
 		if !ok {
@@ -189,7 +179,7 @@ func newOperation(o options, server Server) (run operation, isLoad bool, err err
 				keys[at] = keyOf((index + at*o.records/lockedKeys) % o.records)
 			}
 			slices.SortFunc(keys, bytes.Compare)
-			return locker.LockAndWrite(ctx, keys, value)
+			return locker.LockAndWrite(ctx, keys, slices.Collect(slices.Chunk(value, o.valueSize)))
 		}, false, nil
 	default:
 		return nil, false, fmt.Errorf("unknown operation %q", o.operation)

@@ -1,13 +1,15 @@
 // Command go-kv drives one key-value server with a closed loop of callers, or at an offered load, and prints the
 // results as one JSON object. The same program, with the same keys and values, drives StrataKV through client-go and
-// etcd through clientv3.
+// etcd through clientv3. With -interactive, it keeps its connections and runs once for each line of standard input.
 package main
 
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"time"
 )
@@ -24,14 +26,28 @@ type options struct {
 	valueSize int
 	seed      int64
 	rate      float64
+	unbatched bool
+	// count, if positive, ends the run after this many operations instead of after the duration.
+	count       int
+	interactive bool
+}
+
+// runRequest is one line of input with -interactive.
+type runRequest struct {
+	Operation     string
+	Count         int
+	RatePerSecond float64
+	Seed          int64
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.target, "target", "", "stratakv or etcd")
 	flag.StringVar(&o.address, "address", "", "host:port of PD, or of etcd")
-	flag.BoolVar(&o.v2, "v2", false, "use API V2 for raw keys instead of V1")
-	flag.StringVar(&o.operation, "operation", "", "load, raw-get, raw-put, raw-scan, raw-batch-get, txn-load, txn-rmw, txn-1pc, txn-two, txn-lock, or rows-load, -get, -scan, -update, -delete or -verify")
+	flag.BoolVar(&o.v2, "v2", false, "use API V2 instead of V1")
+	flag.BoolVar(&o.unbatched, "unbatched", false, "send each request as a call of its own, as the Rust and Java clients and etcd's client do")
+	flag.BoolVar(&o.interactive, "interactive", false, "read runs as JSON lines, and add all latencies to their results")
+	flag.StringVar(&o.operation, "operation", "", "load, raw-get, raw-put, raw-scan, txn-load, txn-rmw, txn-1pc, txn-lock, or rows-load, -get, -scan, -update, -delete or -verify")
 	flag.IntVar(&o.callers, "callers", 32, "callers, each with one operation in flight")
 	flag.DurationVar(&o.duration, "duration", 5*time.Second, "duration of the run; a load instead ends when all records are written")
 	flag.DurationVar(&o.warmup, "warmup", 0, "warm-up time before measuring")
@@ -52,6 +68,9 @@ func drive(ctx context.Context, o options) error {
 		return fmt.Errorf("connect to %s at %s: %w", o.target, o.address, err)
 	}
 	defer server.Close()
+	if o.interactive {
+		return serve(ctx, o, server)
+	}
 	if o.warmup > 0 {
 		warmup := o
 		warmup.duration = o.warmup
@@ -66,10 +85,31 @@ func drive(ctx context.Context, o options) error {
 	return json.NewEncoder(os.Stdout).Encode(result)
 }
 
+func serve(ctx context.Context, o options, server Server) error {
+	input := json.NewDecoder(os.Stdin)
+	input.DisallowUnknownFields()
+	for {
+		var request runRequest
+		if err := input.Decode(&request); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		o.operation, o.count, o.rate, o.seed = request.Operation, request.Count, request.RatePerSecond, request.Seed
+		result, err := runLoop(ctx, o, server)
+		if err == nil {
+			err = json.NewEncoder(os.Stdout).Encode(result)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
 func connect(ctx context.Context, o options) (Server, error) {
 	switch o.target {
 	case "stratakv":
-		return connectStrata(ctx, o.address, o.v2, o.operation == "txn-1pc")
+		return connectStrata(ctx, o)
 	case "etcd":
 		return connectEtcd(o.address)
 	default:

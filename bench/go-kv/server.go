@@ -1,9 +1,6 @@
 package main
 
-import (
-	"context"
-	"time"
-)
+import "context"
 
 // Server is the interface that both systems implement. A missing key is an error: a miss must never count as a fast
 // success.
@@ -15,10 +12,6 @@ type Server interface {
 	// ReadModifyWrite reads a key and writes value to it in one transaction, retrying on conflict. It returns the number
 	// of retries.
 	ReadModifyWrite(ctx context.Context, key, value []byte) (retries int, err error)
-	// BatchGet reads many keys in one call. A missing key is an error.
-	BatchGet(ctx context.Context, keys [][]byte) ([][]byte, error)
-	// TxnPutTwo writes value to both keys in one transaction, retrying on conflict.
-	TxnPutTwo(ctx context.Context, first, second, value []byte) (retries int, err error)
 	// MeanBatchSize is the mean number of requests in one message to the server, so far.
 	MeanBatchSize() float64
 	Close()
@@ -32,9 +25,7 @@ type Scanner interface {
 
 // Locker is a server that supports pessimistic transactions.
 type Locker interface {
-	// LockAndWrite locks the keys one after another, as the statements of a transaction do, and writes value to each. The
+	// LockAndWrite locks the keys one after another, as the statements of a transaction do, and writes their values. The
 	// keys are in order, so that there are no deadlocks. It returns the number of lock retries.
-	LockAndWrite(ctx context.Context, keys [][]byte, value []byte) (retries int, err error)
-	// TakeLockTimes returns and resets the latencies of the locks acquired since the last call.
-	TakeLockTimes() []time.Duration
+	LockAndWrite(ctx context.Context, keys, values [][]byte) (retries int, err error)
 }

@@ -3,13 +3,13 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/log"
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/tikv/client-go/v2/config"
 	tikverr "github.com/tikv/client-go/v2/error"
 	"github.com/tikv/client-go/v2/kv"
 	"github.com/tikv/client-go/v2/metrics"
@@ -27,35 +27,35 @@ type strata struct {
 	// onePhase enables async commit and one-phase commit in ReadModifyWrite, as TiDB does.
 	onePhase bool
 
-	mutex     sync.Mutex
-	lockTimes []time.Duration
-
 	readOnce sync.Once
 	readTS   uint64
 	readErr  error
 }
 
-func connectStrata(ctx context.Context, address string, v2, onePhase bool) (Server, error) {
+func connectStrata(ctx context.Context, o options) (Server, error) {
 	logger, properties, err := log.InitLogger(&log.Config{Level: "fatal"})
 	if err != nil {
 		return nil, err
 	}
 	log.ReplaceGlobals(logger, properties)
 	version := kvrpcpb.APIVersion_V1
-	if v2 {
+	if o.v2 {
 		version = kvrpcpb.APIVersion_V2
 	}
-	raw, err := rawkv.NewClientWithOpts(ctx, []string{address}, rawkv.WithAPIVersion(version))
+	if o.unbatched {
+		config.UpdateGlobal(func(c *config.Config) { c.TiKVClient.MaxBatchSize = 0 })
+	}
+	raw, err := rawkv.NewClientWithOpts(ctx, []string{o.address}, rawkv.WithAPIVersion(version))
 	if err != nil {
 		return nil, err
 	}
-	txn, err := txnkv.NewClient([]string{address})
+	txn, err := txnkv.NewClient([]string{o.address}, txnkv.WithAPIVersion(version))
 	if err != nil {
 		return nil, err
 	}
 	batches := prometheus.NewRegistry()
 	batches.MustRegister(metrics.TiKVBatchRequests)
-	return &strata{raw: raw, txn: txn, batches: batches, onePhase: onePhase}, nil
+	return &strata{raw: raw, txn: txn, batches: batches, onePhase: o.operation == "txn-1pc"}, nil
 }
 
 func (s *strata) Get(ctx context.Context, key []byte) ([]byte, error) {
@@ -106,91 +106,40 @@ func (s *strata) ReadModifyWrite(ctx context.Context, key, value []byte) (int, e
 	}
 }
 
-func (s *strata) BatchGet(ctx context.Context, keys [][]byte) ([][]byte, error) {
-	values, err := s.raw.BatchGet(ctx, keys)
-	if err != nil {
-		return nil, err
-	}
-	for at, value := range values {
-		if value == nil {
-			return nil, fmt.Errorf("key %s not found", keys[at])
-		}
-	}
-	return values, nil
-}
-
-func (s *strata) TxnPutTwo(ctx context.Context, first, second, value []byte) (int, error) {
-	for retries := 0; ; retries++ {
-		txn, err := s.txn.Begin()
-		if err != nil {
-			return retries, err
-		}
-		if err := txn.Set(first, value); err != nil {
-			return retries, err
-		}
-		if err := txn.Set(second, value); err != nil {
-			return retries, err
-		}
-		err = txn.Commit(ctx)
-		if err == nil {
-			return retries, nil
-		}
-		if !tikverr.IsErrWriteConflict(err) {
-			return retries, err
-		}
-	}
-}
-
-func (s *strata) LockAndWrite(ctx context.Context, keys [][]byte, value []byte) (int, error) {
+func (s *strata) LockAndWrite(ctx context.Context, keys, values [][]byte) (int, error) {
 	txn, err := s.txn.Begin()
 	if err != nil {
 		return 0, err
 	}
 	txn.SetPessimistic(true)
 	retries := 0
-	times := make([]time.Duration, 0, len(keys))
-	for _, key := range keys {
-		retryCount, latency, err := s.lock(ctx, txn, key)
+	for at, key := range keys {
+		retryCount, err := s.lock(ctx, txn, key)
 		if err == nil {
-			err = txn.Set(key, value)
+			err = txn.Set(key, values[at])
 		}
 		if err != nil {
 			return retries, errors.Join(err, txn.Rollback())
 		}
 		retries += retryCount
-		times = append(times, latency)
 	}
-	s.mutex.Lock()
-	s.lockTimes = append(s.lockTimes, times...)
-	s.mutex.Unlock()
 	return retries, txn.Commit(ctx)
 }
 
-// lock acquires one lock and returns the latency, excluding the time to get the first for-update timestamp.
-func (s *strata) lock(ctx context.Context, txn *transaction.KVTxn, key []byte) (retries int, latency time.Duration, err error) {
-	var startedAt time.Time
+// lock acquires one lock, which also reads the key.
+func (s *strata) lock(ctx context.Context, txn *transaction.KVTxn, key []byte) (retries int, err error) {
+	startedAt := time.Now()
 	for ; ; retries++ {
 		forUpdateTS, err := s.txn.GetTimestamp(ctx)
 		if err != nil {
-			return retries, 0, err
-		}
-		if retries == 0 {
-			startedAt = time.Now()
+			return retries, err
 		}
 		request := kv.NewLockCtx(forUpdateTS, kv.LockAlwaysWait, startedAt)
 		request.InitReturnValues(1)
 		if err := txn.LockKeys(ctx, request, key); err == nil || !tikverr.IsErrWriteConflict(err) {
-			return retries, time.Since(startedAt), err
+			return retries, err
 		}
 	}
-}
-
-func (s *strata) TakeLockTimes() []time.Duration {
-	s.mutex.Lock()
-	defer s.mutex.Unlock()
-	times := s.lockTimes
-	s.lockTimes = nil
-	return times
 }
 
 func (s *strata) MeanBatchSize() float64 {

@@ -1,7 +1,10 @@
 /* An LD_PRELOAD library that slows down the disk, equally for all code in the process.
  *
  *   STRATA_SYNC_DELAY_US           how much longer each sync takes; 0 only counts
- *   STRATA_SYNC_COUNT_FILE         holds the number of syncs so far, as 8 native-endian bytes, even after a crash
+ *   STRATA_WRITE_BYTES_PER_SECOND  write bandwidth: a sync also waits for all earlier writes; unset or 0: no limit
+ *   STRATA_FILE_PATTERNS           glob patterns, separated by colons. A file is in the class of the first that matches its path,
+ *                                  or else in one further class.
+ *   STRATA_COUNTERS_FILE           holds a `struct counters` for each class, in native byte order, even after a crash
  *   STRATA_READ_DELAY_FILE         holds how many microseconds longer each pread takes, as 8 native-endian bytes
  *   STRATA_TABLE_BYTES_PER_SECOND  write limit for SST and blob files over all threads; unset or 0: no limit
  *   STRATA_DISK_BYTES              the reported disk size; unset or 0: the real size
@@ -10,6 +13,8 @@
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
+#include <fnmatch.h>
+#include <limits.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -22,83 +27,171 @@
 #include <time.h>
 #include <unistd.h>
 
+#define MAX_PATTERNS 15
+
+struct counters {
+  _Atomic uint64_t syncs;
+  /* As passed to the system calls. The kernel writes whole pages. */
+  _Atomic uint64_t bytes;
+};
+
+static const int64_t second_ns = 1000000000;
+
 static uint64_t sync_delay_us;
-static _Atomic uint64_t local_count;
-static _Atomic uint64_t *count = &local_count;
+static int64_t write_bytes_per_second;
 static int64_t table_bytes_per_second;
 static int64_t disk_bytes;
 
-static _Atomic uint64_t zero;
-static _Atomic uint64_t *read_delay_us = &zero;
+static const char *patterns[MAX_PATTERNS];
+static int pattern_count;
 
-/* Points `number` at the file that the environment variable names, if it is set. */
-static void map_file(const char *variable, _Atomic uint64_t **number) {
+/* NULL unless their files are set. */
+static struct counters *counters;
+static _Atomic uint64_t *read_delay_us;
+
+/* Maps the file that the environment variable names. Returns NULL if there is none. */
+static void *map_file(const char *variable, size_t size) {
   const char *path = getenv(variable);
   int fd = path ? open(path, O_RDWR | O_CREAT, 0644) : -1;
-  if (fd < 0) return;
-  if (ftruncate(fd, sizeof **number) == 0) {
-    void *shared = mmap(NULL, sizeof **number, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-    if (shared != MAP_FAILED) *number = shared;
-  }
+  if (fd < 0) return NULL;
+  void *shared = ftruncate(fd, (off_t)size) == 0 ? mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0) : MAP_FAILED;
   close(fd);
+  return shared == MAP_FAILED ? NULL : shared;
+}
+
+static int64_t number_in(const char *variable) {
+  const char *text = getenv(variable);
+  return text ? atoll(text) : 0;
 }
 
 __attribute__((constructor)) static void read_environment(void) {
-  const char *text = getenv("STRATA_SYNC_DELAY_US");
-  sync_delay_us = text ? (uint64_t)atoll(text) : 0;
+  sync_delay_us = (uint64_t)number_in("STRATA_SYNC_DELAY_US");
+  write_bytes_per_second = number_in("STRATA_WRITE_BYTES_PER_SECOND");
+  table_bytes_per_second = number_in("STRATA_TABLE_BYTES_PER_SECOND");
+  disk_bytes = number_in("STRATA_DISK_BYTES");
 
-  text = getenv("STRATA_TABLE_BYTES_PER_SECOND");
-  table_bytes_per_second = text ? atoll(text) : 0;
+  const char *text = getenv("STRATA_FILE_PATTERNS");
+  for (char *rest = text ? strdup(text) : NULL; rest && pattern_count < MAX_PATTERNS;) patterns[pattern_count++] = strsep(&rest, ":");
 
-  text = getenv("STRATA_DISK_BYTES");
-  disk_bytes = text ? atoll(text) : 0;
-
-  map_file("STRATA_SYNC_COUNT_FILE", &count);
-  map_file("STRATA_READ_DELAY_FILE", &read_delay_us);
+  counters = map_file("STRATA_COUNTERS_FILE", (MAX_PATTERNS + 1) * sizeof *counters);
+  read_delay_us = map_file("STRATA_READ_DELAY_FILE", sizeof *read_delay_us);
 }
 
-static void sleep_us(uint64_t us) {
-  struct timespec left = {(time_t)(us / 1000000), (long)(us % 1000000 * 1000)};
-  while (us > 0 && nanosleep(&left, &left) != 0) {
+static int64_t now_ns(void) {
+  struct timespec time;
+  clock_gettime(CLOCK_MONOTONIC, &time);
+  return time.tv_sec * second_ns + time.tv_nsec;
+}
+
+static void sleep_until(int64_t ns) {
+  struct timespec time = {ns / second_ns, ns % second_ns};
+  while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, NULL) != 0) {
   }
 }
 
-ssize_t pread64(int fd, void *bytes, size_t size, off64_t offset) {
-  sleep_us(atomic_load(read_delay_us));
-  return syscall(SYS_pread64, fd, bytes, size, offset);
+/* Returns 0 if `fd` is not a file on a disk, but a socket, a pipe or a device. */
+static int get_path(int fd, char path[static PATH_MAX]) {
+  char link[32];
+  snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+  ssize_t length = readlink(link, path, PATH_MAX - 1);
+  path[length < 0 ? 0 : length] = 0;
+  return path[0] == '/' && fnmatch("/dev/*", path, FNM_PATHNAME) != 0;
 }
 
-ssize_t pread(int fd, void *bytes, size_t size, off_t offset) { return pread64(fd, bytes, size, offset); }
+static struct counters *counters_of(const char *path) {
+  int class = 0;
+  while (class < pattern_count && fnmatch(patterns[class], path, 0) != 0) class++;
+  return &counters[class];
+}
 
-static void delay_sync(void) {
-  atomic_fetch_add(count, 1);
-  sleep_us(sync_delay_us);
+/* Reserves the next slice of a disk's time, which may begin at `earliest_ns`. Returns when that slice ends. */
+static int64_t reserve(_Atomic int64_t *busy_until_ns, int64_t earliest_ns, size_t bytes, int64_t bytes_per_second) {
+  int64_t duration_ns = (int64_t)((double)bytes / (double)bytes_per_second * (double)second_ns);
+  int64_t before = atomic_load(busy_until_ns), done;
+  do {
+    done = (before > earliest_ns ? before : earliest_ns) + duration_ns;
+  } while (!atomic_compare_exchange_weak(busy_until_ns, &before, done));
+  return done;
+}
+
+/* The times at which the simulated disk finishes all writes so far, and all writes to tables. */
+static _Atomic int64_t writes_done_ns;
+static _Atomic int64_t table_writes_done_ns;
+
+/* Burst allowance after a pause, like a disk's queue. */
+static const int64_t burst_ns = 100000000;
+
+/* A writer may be ahead of the limit by this much before it sleeps. Sleeping for each SST block would cost more CPU time than
+ * compaction itself. */
+static const int64_t max_lead_ns = 5000000;
+
+/* Only the thread that writes a table waits for it. */
+static void throttle_table_write(size_t bytes) {
+  int64_t now = now_ns();
+  int64_t done = reserve(&table_writes_done_ns, now - burst_ns, bytes, table_bytes_per_second);
+  if (done - now >= max_lead_ns) sleep_until(done);
+}
+
+static void before_write(int fd, size_t bytes) {
+  /* Tiny writes are not worth the check. */
+  int may_be_table = table_bytes_per_second > 0 && bytes >= 512;
+  char path[PATH_MAX];
+  if (!(may_be_table || pattern_count > 0 || write_bytes_per_second > 0) || !get_path(fd, path)) return;
+
+  if (counters) atomic_fetch_add(&counters_of(path)->bytes, bytes);
+  if (write_bytes_per_second > 0) reserve(&writes_done_ns, now_ns(), bytes, write_bytes_per_second);
+  if (may_be_table && (fnmatch("*.sst", path, 0) == 0 || fnmatch("*.blob", path, 0) == 0)) throttle_table_write(bytes);
+}
+
+static void before_sync(int fd) {
+  char path[PATH_MAX] = "";
+  if (pattern_count > 0) get_path(fd, path);
+  if (counters) atomic_fetch_add(&counters_of(path)->syncs, 1);
+
+  int64_t now = now_ns(), written = atomic_load(&writes_done_ns);
+  int64_t done = (written > now ? written : now) + (int64_t)sync_delay_us * 1000;
+  if (done > now) sleep_until(done);
+}
+
+/* A write to a file that was opened with O_DSYNC is a sync too. */
+static void before_positional_write(int fd, size_t bytes) {
+  before_write(fd, bytes);
+  int flags = fcntl(fd, F_GETFL);
+  if (flags >= 0 && (flags & O_DSYNC) != 0) before_sync(fd);
 }
 
 int fsync(int fd) {
-  delay_sync();
+  before_sync(fd);
   return (int)syscall(SYS_fsync, fd);
 }
 
 int fdatasync(int fd) {
-  delay_sync();
+  before_sync(fd);
   return (int)syscall(SYS_fdatasync, fd);
 }
 
-/* A write to a file that was opened with O_DSYNC is a sync too. */
-static void delay_if_dsync(int fd) {
-  int flags = fcntl(fd, F_GETFL);
-  if (flags >= 0 && (flags & O_DSYNC) != 0) delay_sync();
+/* RocksDB writes its files with this function, up to 1 MiB at a time. */
+ssize_t write(int fd, const void *bytes, size_t size) {
+  before_write(fd, size);
+  return syscall(SYS_write, fd, bytes, size);
 }
 
 ssize_t pwrite64(int fd, const void *bytes, size_t size, off64_t offset) {
-  delay_if_dsync(fd);
+  before_positional_write(fd, size);
   return syscall(SYS_pwrite64, fd, bytes, size, offset);
 }
 
 ssize_t pwritev64(int fd, const struct iovec *chunks, int chunk_count, off64_t offset) {
-  delay_if_dsync(fd);
+  size_t size = 0;
+  for (int at = 0; at < chunk_count; at++) size += chunks[at].iov_len;
+  before_positional_write(fd, size);
   return syscall(SYS_pwritev, fd, chunks, chunk_count, offset, 0);
+}
+
+ssize_t pread64(int fd, void *bytes, size_t size, off64_t offset) {
+  uint64_t delay_us = read_delay_us ? atomic_load(read_delay_us) : 0;
+  if (delay_us > 0) sleep_until(now_ns() + (int64_t)delay_us * 1000);
+  return syscall(SYS_pread64, fd, bytes, size, offset);
 }
 
 /* On 64-bit machines these do the same. Which of the names a program uses depends on how it was compiled. */
@@ -108,48 +201,7 @@ ssize_t pwritev(int fd, const struct iovec *chunks, int chunk_count, off_t offse
   return pwritev64(fd, chunks, chunk_count, offset);
 }
 
-static const int64_t second_ns = 1000000000;
-
-/* Burst allowance after a pause, like a disk's queue. */
-static const int64_t burst_ns = 100000000;
-
-/* A writer may be ahead of the limit by this much before it sleeps. Sleeping for each SST block would cost more CPU time than
- * compaction itself. */
-static const int64_t max_lead_ns = 5000000;
-
-/* The time at which the simulated disk finishes all limited writes so far. */
-static _Atomic int64_t writes_done_ns;
-
-/* Each write reserves the next slice of disk time, and only its own thread waits for it. */
-static void throttle_write(size_t bytes, int64_t bytes_per_second) {
-  struct timespec time;
-  clock_gettime(CLOCK_MONOTONIC, &time);
-  int64_t now = time.tv_sec * second_ns + time.tv_nsec;
-  int64_t duration_ns = (int64_t)((double)bytes / (double)bytes_per_second * (double)second_ns);
-  int64_t before = atomic_load(&writes_done_ns), done;
-  do {
-    done = (before > now - burst_ns ? before : now - burst_ns) + duration_ns;
-  } while (!atomic_compare_exchange_weak(&writes_done_ns, &before, done));
-  if (done - now < max_lead_ns) return;
-  time.tv_sec = done / second_ns;
-  time.tv_nsec = done % second_ns;
-  while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, NULL) != 0) {
-  }
-}
-
-static int is_limited_file(int fd) {
-  char link[32], path[4096];
-  snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-  ssize_t length = readlink(link, path, sizeof path);
-  if (length <= 5) return 0;
-  return memcmp(path + length - 4, ".sst", 4) == 0 || memcmp(path + length - 5, ".blob", 5) == 0;
-}
-
-/* RocksDB writes its files with this function, up to 1 MiB at a time. Tiny writes are not worth the check. */
-ssize_t write(int fd, const void *bytes, size_t size) {
-  if (table_bytes_per_second > 0 && size >= 512 && is_limited_file(fd)) throttle_write(size, table_bytes_per_second);
-  return syscall(SYS_write, fd, bytes, size);
-}
+ssize_t pread(int fd, void *bytes, size_t size, off_t offset) { return pread64(fd, bytes, size, offset); }
 
 int statfs64(const char *path, struct statfs64 *found) {
   int result = (int)syscall(SYS_statfs, path, found);

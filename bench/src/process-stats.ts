@@ -11,6 +11,11 @@ export function cpuMicroseconds(pid: number): number {
   return children.map((child) => cpuMicroseconds(Number(child))).reduce((sum, time) => sum + time, ownTime)
 }
 
+/** The sum of {@link cpuMicroseconds} over several processes. */
+export function totalCpuMicroseconds(pids: readonly number[]): number {
+  return pids.reduce((sum, pid) => sum + cpuMicroseconds(pid), 0)
+}
+
 /** Bytes that the process has caused to be written to a disk. */
 export function writtenBytes(pid: number): number {
   return Number(/^write_bytes: (\d+)/m.exec(readProc(pid, 'io'))![1])

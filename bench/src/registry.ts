@@ -1,13 +1,12 @@
 import { apiV2Bench } from './api-v2/api-v2.ts'
 import type { Bench } from './bench.ts'
 import { embeddedBench } from './embedded/embedded.ts'
+import { featuresBench } from './features/features.ts'
 import { flowControlBench } from './flow-control/flow-control.ts'
 import { kvBench } from './kv/kv.ts'
 import { leaderBalanceBench } from './leader-balance/leader-balance.ts'
 import { leaderReturnBench } from './leader-return/leader-return.ts'
-import { pessimisticLockBench } from './pessimistic-lock/pessimistic-lock.ts'
 import { profilingOverheadBench } from './profiling-overhead/profiling-overhead.ts'
-import { asyncIoBench } from './raft/async-io.ts'
 import { raftBench } from './raft/raft.ts'
 import { raftEngineBench } from './raft-engine/raft-engine.ts'
 import { requestCostBench } from './request-cost/request-cost.ts'
@@ -26,11 +25,10 @@ export const benches: readonly Bench[] = [
   startBench,
   embeddedBench,
   requestCostBench,
+  featuresBench,
   raftEngineBench,
   raftBench,
-  asyncIoBench,
   flowControlBench,
-  pessimisticLockBench,
   leaderBalanceBench,
   leaderReturnBench,
   profilingOverheadBench,

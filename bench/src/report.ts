@@ -30,6 +30,14 @@ export interface Ratio {
    * `higher`, and half as good with `lower`.
    */
   readonly better: Better
+  /** For a benchmark that repeats its measurement on several processes. The fields become part of the JSON line. */
+  readonly uncertainty?: {
+    /** The 95% confidence interval of the ratio. */
+    readonly low: number
+    readonly high: number
+    /** False if a comparison of two equal systems could have given this ratio. */
+    readonly measurable: boolean
+  }
 }
 
 /** The benchmark parameters printed in the header, such as sizes, counts and durability settings. */
@@ -102,12 +110,18 @@ export function createReport(options: ReportOptions): Report {
     },
     ratio(ratio) {
       ratios.push(ratio)
+      const { uncertainty } = ratio
       emitJson({
         bench,
         case: ratio.case,
         ratio: roundToSignificantDigits(ratio.ratio),
         against: ratio.against,
         better: ratio.better,
+        ...(uncertainty && {
+          low: roundToSignificantDigits(uncertainty.low),
+          high: roundToSignificantDigits(uncertainty.high),
+          measurable: uncertainty.measurable,
+        }),
       })
     },
     note(sentence) {
@@ -138,10 +152,16 @@ function formatTable(measurements: readonly Measurement[], ratios: readonly Rati
       roundToSignificantDigits(measurement.value).toLocaleString('en-US', { maximumFractionDigits: 3 }),
       measurement.unit,
       ...extraTitles.map((title) => measurement.extraColumns?.[title] ?? ''),
-      ratio ? `${ratio.ratio.toFixed(2)} (${ratio.better} is better)` : '',
+      ratio ? formatRatio(ratio) : '',
     ]
   })
   return formatColumns(rows, titles, ['left', 'left', 'right', 'left', ...extraTitles.map(() => 'right' as const)])
+}
+
+function formatRatio({ ratio, better, uncertainty }: Ratio): string {
+  const interval = uncertainty ? `${uncertainty.low.toFixed(2)} to ${uncertainty.high.toFixed(2)}, ` : ''
+  const verdict = uncertainty?.measurable === false ? 'no measurable difference' : `${better} is better`
+  return `${ratio.toFixed(2)} (${interval}${verdict})`
 }
 
 /** Rounds to four significant digits. Further digits would be noise. */

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { KiB, MiB, sleep, systemClock } from '@stratakv/core'
 import type { Bench, BenchContext } from '../bench.ts'
 import { hasCommand } from '../kv/process.ts'
-import { type StrataCluster, startStrataCluster } from '../raft/clusters.ts'
+import { type StrataCluster, shortTimeouts, startStrataCluster } from '../raft/clusters.ts'
 import { buildSlowDisk } from '../raft-engine/slow-disk.ts'
 import type { Better } from '../report.ts'
 import { drawChart } from './chart.ts'
@@ -147,7 +147,7 @@ async function run(context: BenchContext): Promise<void> {
       const cluster = await startStrataCluster(serverDirectory, storeCount, {
         storeEnv: slowDisk.throttleSstWrites(sstBytesPerSecond, diskBytes),
         // With leader balancing off, there are no leader transfers, so every leader change is an election.
-        config: `[schedule]\nleader-schedule-limit = 0\n[storage.flow-control]\n${config}\n`,
+        config: `${shortTimeouts}[schedule]\nleader-schedule-limit = 0\n[storage.flow-control]\n${config}\n`,
       })
       running.push({ impl, cluster })
     }

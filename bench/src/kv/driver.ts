@@ -7,11 +7,9 @@ export type Operation =
   | 'raw-get'
   | 'raw-put'
   | 'raw-scan'
-  | 'raw-batch-get'
   | 'txn-load'
   | 'txn-rmw'
   | 'txn-1pc'
-  | 'txn-two'
   | 'txn-lock'
   | `rows-${'load' | 'get' | 'scan' | 'update' | 'delete' | 'verify'}`
 
@@ -28,6 +26,8 @@ export interface DriverOptions {
    * unthrottled.
    */
   readonly ratePerSecond?: number
+  /** Makes client-go send each request as a call of its own. etcd's client always does. */
+  readonly isUnbatched?: boolean
   readonly recordCount: number
   readonly valueBytes: number
   readonly seed: number
@@ -42,9 +42,6 @@ export interface DriverResult {
   readonly p99Ms: number
   /** Mean number of requests per BatchCommands message. */
   readonly meanBatchSize: number
-  /** For `txn-lock`: the latency of acquiring a pessimistic lock. */
-  readonly lockP50Ms?: number
-  readonly lockP99Ms?: number
   /** CPU time of all threads of the driver process. */
   readonly cpuSeconds: number
 }
@@ -63,6 +60,7 @@ export async function buildDriver(directory: string): Promise<Driver> {
         [
           ...['-target', server.target, '-address', server.address, '-operation', options.operation],
           ...(server.apiVersion === 2 ? ['-v2'] : []),
+          ...(options.isUnbatched ? ['-unbatched'] : []),
           ...[
             '-callers',
             `${options.callerCount}`,

@@ -1,7 +1,7 @@
-import { cpuMicroseconds } from '../process-stats.ts'
+import { totalCpuMicroseconds } from '../process-stats.ts'
 import type { Report } from '../report.ts'
 import type { Driver, DriverOptions, DriverResult } from './driver.ts'
-import type { SingleProcessServer } from './servers.ts'
+import type { MeasuredServer } from './servers.ts'
 
 interface Round extends DriverResult {
   readonly serverCpuUs: number
@@ -11,18 +11,31 @@ const hasCpuTimes = process.platform === 'linux'
 
 /** The rounds of one case on several servers. Ratios compare the first server with each of the others. */
 export class RoundResults {
-  readonly #rounds: ReadonlyMap<SingleProcessServer, Round[]>
+  readonly #rounds: ReadonlyMap<MeasuredServer, Round[]>
 
-  constructor(servers: readonly SingleProcessServer[]) {
+  constructor(servers: readonly MeasuredServer[]) {
     this.#rounds = new Map(servers.map((server) => [server, []]))
   }
 
-  async measure(driver: Driver, server: SingleProcessServer, options: DriverOptions): Promise<DriverResult> {
-    const cpuUs = () => (hasCpuTimes ? cpuMicroseconds(server.pid) : 0)
+  async measure(driver: Driver, server: MeasuredServer, options: DriverOptions): Promise<DriverResult> {
+    const cpuUs = () => (hasCpuTimes ? totalCpuMicroseconds(server.pids) : 0)
     const before = cpuUs()
     const result = await driver.drive(server, options)
     this.#rounds.get(server)!.push({ ...result, serverCpuUs: cpuUs() - before })
     return result
+  }
+
+  /** The median throughput of the slowest server, in operations per second. */
+  get lowestThroughput(): number {
+    return Math.min(...[...this.#rounds.values()].map(median((round) => round.opsPerSecond)))
+  }
+
+  /** Reports the median of the rounds' p99 latencies as `name`. */
+  reportLatency(report: Report, name: string): void {
+    const p99Ms = median((round) => round.p99Ms)
+    this.#report(report, { case: name, unit: 'ms', better: 'lower' }, p99Ms, {
+      'p50 ms': median((round) => round.p50Ms),
+    })
   }
 
   /**

@@ -15,8 +15,14 @@ export interface ServerUnderTest extends Pick<ServerProcess, 'stop'> {
   readonly apiVersion?: 2
 }
 
+/** A server whose CPU time can be measured. */
+export interface MeasuredServer extends ServerUnderTest {
+  /** All its processes, except children of those. */
+  readonly pids: readonly number[]
+}
+
 /** A server that consists of one process, and possibly its children. */
-export interface SingleProcessServer extends ServerUnderTest {
+export interface SingleProcessServer extends MeasuredServer {
   readonly pid: number
 }
 
@@ -60,7 +66,7 @@ export async function startStrata(
   })
   const address = /placement driver\s+(\S+)/.exec(server.output)?.[1]
   if (address === undefined) throw new Error(`no PD address in the server output:\n${server.output}`)
-  return { target: 'stratakv', impl, address, pid: server.pid, stop: server.stop }
+  return { target: 'stratakv', impl, address, pid: server.pid, pids: [server.pid], stop: server.stop }
 }
 
 /**
@@ -81,7 +87,7 @@ export async function startEtcd(directory: string, flags: readonly string[] = []
     cwd: directory,
     readyText: 'serving client traffic',
   })
-  return { target: 'etcd', impl: 'etcd', address: client, pid: server.pid, stop: server.stop }
+  return { target: 'etcd', impl: 'etcd', address: client, pid: server.pid, pids: [server.pid], stop: server.stop }
 }
 
 export function findFreeAddress(): Promise<string> {

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { writtenBytes } from '../process-stats.ts'
 
 /** The kernel's accounting for this process, including all its threads. */
 export interface ProcessUsage {
@@ -10,10 +10,5 @@ export interface ProcessUsage {
 
 export function processUsage(): ProcessUsage {
   const { user, system } = process.cpuUsage()
-  return { cpuSeconds: (user + system) / 1e6, writtenBytes: writtenBytesOf('self') }
-}
-
-/** Bytes that a process has sent to storage. */
-export function writtenBytesOf(pid: number | 'self'): number {
-  return Number(/^write_bytes: (\d+)$/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1])
+  return { cpuSeconds: (user + system) / 1e6, writtenBytes: writtenBytes(process.pid) }
 }

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buildEtcd } from '../kv/go-program.ts'
 import { type ServerProcess, startServer } from '../kv/process.ts'
-import { type BaselineBuild, commandPath, findFreeAddress, type ServerUnderTest } from '../kv/servers.ts'
+import { type BaselineBuild, commandPath, findFreeAddress, type MeasuredServer } from '../kv/servers.ts'
 
 const anyPort = '127.0.0.1:0'
 const pollIntervalMs = 50
@@ -12,9 +12,16 @@ export interface StrataClusterOptions {
   readonly build?: BaselineBuild | undefined
   /** Additional environment variables for the store processes. */
   readonly storeEnv?: Readonly<Record<string, string>>
-  /** Additional configuration in TOML, including the table headers. */
-  readonly config?: string
+  /** The configuration of PD and the stores, in TOML. */
+  readonly config: string
 }
+
+/** TOML for an election timeout of one second, which is etcd's default, and for heartbeats to PD every second. */
+export const shortTimeouts = `[raftstore]
+raft-base-tick-interval = "100ms"
+pd-heartbeat-tick-interval = "1s"
+pd-store-heartbeat-tick-interval = "1s"
+`
 
 export interface StrataStore {
   readonly pid: number
@@ -24,7 +31,7 @@ export interface StrataStore {
   metric(name: string, label?: string): Promise<number[]>
 }
 
-export interface StrataCluster extends ServerUnderTest {
+export interface StrataCluster extends MeasuredServer {
   readonly stores: readonly StrataStore[]
 }
 
@@ -32,14 +39,8 @@ export interface StrataCluster extends ServerUnderTest {
 export async function startStrataCluster(
   directory: string,
   storeCount: number,
-  { build, storeEnv = {}, config: extraConfig = '' }: StrataClusterOptions = {},
+  { build, storeEnv = {}, config }: StrataClusterOptions,
 ): Promise<StrataCluster> {
-  // Use a 100 ms tick, so that the election timeout matches etcd's default of one second.
-  const config = `[raftstore]
-raft-base-tick-interval = "100ms"
-pd-heartbeat-tick-interval = "1s"
-pd-store-heartbeat-tick-interval = "1s"
-${extraConfig}`
   const processes: ServerProcess[] = []
   const stop: ServerProcess['stop'] = async (signal) => {
     for (const process of processes.reverse()) await process.stop(signal)
@@ -75,7 +76,14 @@ ${extraConfig}`
       stores.push({ pid, statusAddress, metric })
     }
     while ((await voterCount(address)) < storeCount) await new Promise((resolve) => setTimeout(resolve, pollIntervalMs))
-    return { target: 'stratakv', impl: build?.commit ?? 'stratakv', address, stop, stores }
+    return {
+      target: 'stratakv',
+      impl: build?.commit ?? 'stratakv',
+      address,
+      stop,
+      stores,
+      pids: processes.map(({ pid }) => pid),
+    }
   } catch (error) {
     await stop()
     throw error
@@ -89,7 +97,7 @@ async function voterCount(pdAddress: string): Promise<number> {
 }
 
 /** Starts an etcd cluster, one process per member. The client gets all endpoints. */
-export async function startEtcdCluster(directory: string, memberCount: number): Promise<ServerUnderTest> {
+export async function startEtcdCluster(directory: string, memberCount: number): Promise<MeasuredServer> {
   const members: { name: string; client: string; peer: string }[] = []
   for (let index = 0; index < memberCount; index++) {
     members.push({ name: `m${index}`, client: await findFreeAddress(), peer: await findFreeAddress() })
@@ -114,6 +122,7 @@ export async function startEtcdCluster(directory: string, memberCount: number): 
     target: 'etcd',
     impl: 'etcd',
     address: members.map(({ client }) => client).join(','),
+    pids: processes.map(({ pid }) => pid),
     async stop() {
       for (const process of processes) await process.stop()
     },

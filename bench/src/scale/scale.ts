@@ -9,7 +9,7 @@ import { buildDriver, type Driver, type DriverResult, type Operation } from '../
 import { hasCommand, runCommand, startServer } from '../kv/process.ts'
 import { type BaselineBuild, commandPath, type SingleProcessServer, startEtcd, startStrata } from '../kv/servers.ts'
 import { cpuMicroseconds, diskUsageBytes, peakRssBytes, writtenBytes } from '../process-stats.ts'
-import { startStrataCluster } from '../raft/clusters.ts'
+import { shortTimeouts, startStrataCluster } from '../raft/clusters.ts'
 import { buildSlowDisk } from '../raft-engine/slow-disk.ts'
 import type { Better } from '../report.ts'
 import { rotateForRound } from '../rounds.ts'
@@ -251,7 +251,7 @@ async function measureSlowDisk({ report, driver, directory, quick, seed }: Run, 
   const cluster = await startStrataCluster(directory, quick ? 1 : 3, {
     storeEnv: reads.env,
     // With leader balancing off, every leader change is an election.
-    config: `[schedule]\nleader-schedule-limit = 0\n[storage.block-cache]\ncapacity = "8MiB"\n[rocksdb.defaultcf]\nwrite-buffer-size = "8MiB"\n`,
+    config: `${shortTimeouts}[schedule]\nleader-schedule-limit = 0\n[storage.block-cache]\ncapacity = "8MiB"\n[rocksdb.defaultcf]\nwrite-buffer-size = "8MiB"\n`,
   })
   try {
     const common = { recordCount: rows, valueBytes, seed, durationMs: quick ? 200 : 60_000 }

@@ -9,6 +9,8 @@ export const tpccDatabase = 'tpcc'
 const tables = ['warehouse', 'district', 'customer', 'history', 'new_order', 'orders', 'order_line', 'item', 'stock']
 /** go-tpc leaves out condition 11 of the 12, which holds only before the first delivery. */
 const conditionCount = 11
+/** More would only wait for the row of the one warehouse. */
+const runThreadCount = 3
 const maxCommandMs = 3_600_000
 /** Errors that no outage explains: a refused request, lost or duplicated rows, and history that was collected too early. */
 const anomalyPattern =
@@ -42,6 +44,20 @@ export class Tpcc {
     await this.#runToEnd('prepare', '--no-check', '--threads', '2')
   }
 
+  /** Runs about `count` transactions of all five types. Returns how many have succeeded, and how long that took. */
+  async run(count: number): Promise<{ count: number; seconds: number }> {
+    const perThread = Math.ceil(count / runThreadCount)
+    const lines = await this.#runToEnd('run', '--threads', `${runThreadCount}`, '--count', `${perThread}`)
+    const summaries = [
+      ...lines.join('\n').matchAll(/^\[Summary\] [A-Z_]+(?<!_ERR) - Takes\(s\): ([\d.]+), Count: (\d+)/gm),
+    ]
+    assert(summaries.length > 0, `go-tpc printed no summary: ${lines.slice(-8).join('\n')}`)
+    return {
+      count: summaries.reduce((sum, [, , each]) => sum + Number(each), 0),
+      seconds: Math.max(...summaries.map(([, seconds]) => Number(seconds))),
+    }
+  }
+
   start(): void {
     const onLine = (line: string) => {
       if (anomalyPattern.test(line)) this.anomalies.push(line)
@@ -49,7 +65,11 @@ export class Tpcc {
       const kind = /Error (\d+)/.exec(line)?.[1] ?? 'connection'
       this.errorCounts[kind] = (this.errorCounts[kind] ?? 0) + 1
     }
-    this.#program = new ChildProgram(this.#goTpc, this.#args('run', '--ignore-error', '--threads', '3'), { onLine })
+    this.#program = new ChildProgram(
+      this.#goTpc,
+      this.#args('run', '--ignore-error', '--threads', `${runThreadCount}`),
+      { onLine },
+    )
     void this.#program.exited.then(({ code, signal }) => {
       if (!this.#isStopping) this.anomalies.push(`go-tpc exited early (${signal ?? code})`)
     })
