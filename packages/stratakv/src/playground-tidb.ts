@@ -59,6 +59,8 @@ export class PlaygroundTidb {
   readonly #exited: Promise<string>
   #onExit!: (status: string) => void
   #child: ChildProcess | undefined
+  /** Set by `start`. */
+  #sqlPort = 0
 
   private constructor(
     deps: PlaygroundTidbDeps,
@@ -78,9 +80,8 @@ export class PlaygroundTidb {
   static async prepare(deps: PlaygroundTidbDeps, options: PlaygroundTidbOptions): Promise<PlaygroundTidb> {
     const program = basename(options.program) === options.program ? options.program : resolve(options.program)
     const release = await readRelease(program)
-    const [sqlPort, statusPort] = await checkPorts([options.sqlPort, options.statusPort])
-    const directory = resolve(options.directory)
-    return new PlaygroundTidb(deps, { program, directory, sqlPort: sqlPort!, statusPort: statusPort! }, release)
+    await checkPorts([options.sqlPort, options.statusPort])
+    return new PlaygroundTidb(deps, { ...options, program, directory: resolve(options.directory) }, release)
   }
 
   /** From 6.3 on, stores evaluate some functions as a newer TiDB does, which an older one cannot read. @throws STRATAKV_TIDB */
@@ -90,9 +91,10 @@ export class PlaygroundTidb {
     throw tidbError(`server.advertise-version = "${storeVersion}" is for a newer TiDB than ${this.#version}: remove it`)
   }
 
-  /** TiDB's part of the startup banner. */
+  /** TiDB's part of the startup banner, once it has started. */
   get banner(): string {
-    const { sqlPort, directory } = this.#options
+    const { directory } = this.#options
+    const sqlPort = this.#sqlPort
     return `  TiDB               ${host}:${sqlPort}      ${this.#version}, log in ${join(directory, logName)}
   SQL                mysql --host ${host} --port ${sqlPort} --user root`
   }
@@ -141,10 +143,13 @@ export class PlaygroundTidb {
   }
 
   async #spawn(pdAddress: string): Promise<void> {
-    const { program, directory, sqlPort, statusPort } = this.#options
+    const { program, directory } = this.#options
     await mkdir(directory, { recursive: true, mode: 0o700 })
     await writeFile(join(directory, 'tidb.toml'), configText)
 
+    // Free ports are chosen only now, because the cluster could have taken ones that were free before it started.
+    const [sqlPort, statusPort] = await checkPorts([this.#options.sqlPort, this.#options.statusPort])
+    this.#sqlPort = sqlPort!
     const flags = {
       config: 'tidb.toml',
       store: 'tikv',
@@ -174,9 +179,9 @@ export class PlaygroundTidb {
 
   async #waitForGreeting(progress: ProgressLine, signal: AbortSignal): Promise<void> {
     const { clock } = this.#deps
-    const { sqlPort, directory } = this.#options
+    const { directory } = this.#options
     const startedAt = clock.now()
-    while (!(await isGreeted(sqlPort, signal))) {
+    while (!(await isGreeted(this.#sqlPort, signal))) {
       signal.throwIfAborted()
       const seconds = Math.round((clock.now() - startedAt) / 1000)
       progress.show(`waiting for TiDB to start (${seconds} s); its log is ${join(directory, logName)}`)

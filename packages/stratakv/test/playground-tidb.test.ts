@@ -119,6 +119,20 @@ describe('the TiDB of a playground', () => {
     await expect(prepare(await fakeTidb(serving), port)).rejects.toThrow(`${port}: the port is in use`)
   })
 
+  it('does not rely on a port that was free before the cluster started', async () => {
+    const server = createServer((socket) => socket.end('not TiDB')).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    const { port } = server.address() as AddressInfo
+    await once(server.close(), 'close')
+    const tidb = await prepare(await fakeTidb(serving), port)
+    onTestFinished(() => tidb.stop())
+
+    await once(server.listen(port, '127.0.0.1'), 'listening')
+    onTestFinished(() => void server.close())
+
+    await expect(tidb.start('127.0.0.1:1', new Promise(() => {}))).rejects.toThrow(`${port}: the port is in use`)
+  })
+
   it.each(['gives up on', 'can be stopped during'])('%s a start that never ends', async (action) => {
     const tidb = await prepare(await fakeTidb('setInterval(() => {}, 1000)'))
     const stop = new AbortController()
