@@ -7,8 +7,10 @@ import { base, files, root } from './pages.mjs'
 function readRuns(file) {
   const found = []
   for (const line of readFileSync(join(root, file), 'utf8').trim().split('\n').map(JSON.parse)) {
-    if (line.case === undefined) found.unshift({ ...line, file, number: found.length + 1, measurements: [] })
+    if (line.case === undefined)
+      found.unshift({ ...line, file, number: found.length + 1, measurements: [], ratios: [] })
     else if (typeof line.value === 'number') found[0].measurements.push(line)
+    else found[0].ratios.push(line)
   }
   return found
 }
@@ -36,17 +38,14 @@ const escapeHtml = (text) => String(text).replace(/[&<>"{]/g, (character) => `&#
 const format = (value) => value.toLocaleString('en-US', { maximumSignificantDigits: 4 })
 
 /** One group of bars per case. Returns nothing if the run lacks a case, or a series in all of the cases. */
-function groupsOf({ measurements }, { cases, series }) {
+function groupsOf({ measurements, ratios }, { cases, series }) {
   const groups = [...(cases ?? new Map(measurements.map((each) => [each.case, each.case])))].map(([name, label]) => {
     const exact = measurements.filter((each) => each.case === name)
-    // `async-io` repeats the series in the name of the case: `write-p99/1` for `pool-1`.
-    const find = (impl) =>
-      exact.find((each) => each.impl === impl) ??
-      measurements.find((each) => each.impl === impl && each.case === `${name}/${impl.split('-').at(-1)}`)
+    const find = (impl) => exact.find((each) => each.impl === impl)
     const bars = series
       ? [...series].flatMap(([impl, label]) => (find(impl) ? { ...find(impl), label } : []))
       : exact.map((each) => ({ ...each, label: each.impl }))
-    return { label, bars }
+    return { label, bars, effect: ratios.find((each) => each.case === name && 'measurable' in each) }
   })
   const impls = groups.flatMap(({ bars }) => bars.map(({ impl }) => impl))
   const isComplete =
@@ -54,20 +53,27 @@ function groupsOf({ measurements }, { cases, series }) {
   return isComplete ? groups : undefined
 }
 
-function drawGroup({ label, bars }, series) {
+/** Describes a ratio that has a confidence interval. */
+function describeEffect({ ratio, low, high, measurable }) {
+  const numbers = `${ratio.toFixed(2)}× (${low.toFixed(2)} to ${high.toFixed(2)})`
+  return measurable ? numbers : `no measurable difference, ${numbers}`
+}
+
+function drawGroup({ label, bars, effect }, series) {
   const largest = Math.max(...bars.map(({ value }) => Math.abs(value)))
   const isOurs = (bar) => (series ? bar.impl === [...series.keys()][0] : bar === bars[0])
   const [ours, ...others] = bars
   const isWorse =
     series &&
     isOurs(ours) &&
+    effect?.measurable !== false &&
     others.some(({ value }) => (ours.better === 'higher' ? value > ours.value : value < ours.value))
   const rows = bars.map((bar) => {
     const width = largest === 0 ? 0 : (100 * Math.max(0, bar.value)) / largest
     const kind = isOurs(bar) ? (isWorse ? 'ours worse' : 'ours') : 'baseline'
     return `<div class="row ${kind}"><span>${escapeHtml(bar.label)}</span><span class="track"><i style="width:${width.toFixed(1)}%"></i></span><span class="value">${format(bar.value)}</span></div>`
   })
-  return `<div class="case"><div class="name"><strong>${escapeHtml(label)}</strong> <small>${escapeHtml(ours.unit)}, ${ours.better} is better</small></div>${rows.join('')}</div>`
+  return `<div class="case"><div class="name"><strong>${escapeHtml(label)}</strong> <small>${escapeHtml(ours.unit)}, ${ours.better} is better${effect ? `: ${describeEffect(effect)}` : ''}</small></div>${rows.join('')}</div>`
 }
 
 /**

@@ -1,0 +1,73 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { randomFraction } from '@stratakv/core'
+import { seededRandom } from '@stratakv/testkit'
+import { describe, expect, it } from 'vitest'
+import { drawChart } from '../src/features/chart.ts'
+import { effectsAgainstFirst, isMeasurable } from '../src/features/effects.ts'
+import { features, settingsOf } from '../src/features/variants.ts'
+
+const read = (path: string) => readFileSync(join(import.meta.dirname, '..', '..', path), 'utf8')
+
+describe('the effects of features', () => {
+  it('cancel a change of speed that affects a whole round', () => {
+    const [, effect] = effectsAgainstFirst([
+      [120, 100],
+      [60, 50],
+      [90, 75],
+    ])
+
+    expect(effect!.ratio).toBeCloseTo(1.2)
+    expect(effect!.low).toBeCloseTo(1.2)
+    expect(effect!.high).toBeCloseTo(1.2)
+  })
+
+  it('have the interval of a paired t-test if there are only two variants', () => {
+    // The logarithms of the ratios have a mean of 0.2 and a standard deviation of 0.1.
+    const [, effect] = effectsAgainstFirst([0.1, 0.2, 0.3].map((log) => [Math.exp(log), 1]))
+
+    expect(Math.log(effect!.ratio)).toBeCloseTo(0.2)
+    expect(Math.log(effect!.high)).toBeCloseTo(0.2 + (4.303 * 0.1) / Math.sqrt(3))
+  })
+
+  it('have intervals that contain the true ratio in 95% of runs, and are rarely measurable by chance', () => {
+    const random = seededRandom(1)
+    const noise = () => Math.exp(0.2 * (randomFraction(random) + randomFraction(random) + randomFraction(random) - 1.5))
+    const runs = Array.from({ length: 2000 }, () =>
+      effectsAgainstFirst([1, 2, 3].map((speed) => [1, 1, 1, 1.5].map((truth) => truth * speed * noise()))),
+    )
+
+    const covering = runs.filter(([, , , effect]) => effect!.low < 1 / 1.5 && effect!.high > 1 / 1.5)
+    expect(covering.length / runs.length).toBeGreaterThan(0.93)
+    expect(covering.length / runs.length).toBeLessThan(0.97)
+    const falsePositives = runs.filter(([, control, effect]) => isMeasurable(effect!, control!))
+    expect(falsePositives.length / runs.length).toBeLessThan(0.05)
+  })
+
+  it('are not measurable if the control is as far from 1 in the other direction', () => {
+    const control = { ratio: 0.9, low: 0.8, high: 1.01 }
+
+    expect(isMeasurable({ ratio: 1.2, low: 1.07, high: 1.35 }, control)).toBe(false)
+    expect(isMeasurable({ ratio: 1.3, low: 1.16, high: 1.46 }, control)).toBe(true)
+    expect(isMeasurable({ ratio: 0.7, low: 0.62, high: 0.79 }, control)).toBe(true)
+    expect(isMeasurable(control, control)).toBe(false)
+  })
+})
+
+describe('the settings of a feature', () => {
+  // A node only warns about an unknown key, so a renamed one would leave the feature on.
+  it.each(features)('%s: have documented keys, and differ from the defaults', (feature) => {
+    const rows = [...read('docs/configuration.md').matchAll(/^\| `([^`]+)` +\| `([^`]+)`/gm)]
+    const defaults = new Map(rows.map(([, key, value]) => [key!, value!]))
+    const valueIn = (variant: typeof feature | 'on', key: string) =>
+      JSON.stringify(settingsOf(variant)[key]) ?? defaults.get(key)
+    const keys = Object.keys(settingsOf(feature))
+
+    expect([...defaults.keys()]).toEqual(expect.arrayContaining(keys))
+    expect(keys.filter((key) => valueIn(feature, key) !== valueIn('on', key))).not.toEqual([])
+  })
+})
+
+it("the README's chart shows the recorded run", () => {
+  expect(read('docs/features.svg')).toBe(drawChart(read('bench/results/features.jsonl')))
+})
