@@ -56,6 +56,10 @@ func main() {
 	flag.Float64Var(&o.rate, "rate", 0, "offered operations per second over all callers; latency counts from the scheduled start; 0 = unthrottled")
 	flag.Int64Var(&o.seed, "seed", 1, "seed of keys and values")
 	flag.Parse()
+	if o.interactive && o.warmup > 0 {
+		fmt.Fprintln(os.Stderr, "go-kv: -warmup does not apply to -interactive")
+		os.Exit(2)
+	}
 	if err := drive(context.Background(), o); err != nil {
 		fmt.Fprintln(os.Stderr, "go-kv:", err)
 		os.Exit(1)
@@ -86,6 +90,7 @@ func drive(ctx context.Context, o options) error {
 }
 
 func serve(ctx context.Context, o options, server Server) error {
+	isOnePhase := o.operation == "txn-1pc"
 	input := json.NewDecoder(os.Stdin)
 	input.DisallowUnknownFields()
 	for {
@@ -94,6 +99,9 @@ func serve(ctx context.Context, o options, server Server) error {
 			return nil
 		} else if err != nil {
 			return err
+		}
+		if (request.Operation == "txn-1pc") != isOnePhase {
+			return fmt.Errorf("%s: only -operation txn-1pc turns one-phase commit on, and for all runs", request.Operation)
 		}
 		o.operation, o.count, o.rate, o.seed = request.Operation, request.Count, request.RatePerSecond, request.Seed
 		result, err := runLoop(ctx, o, server)

@@ -87,10 +87,8 @@ async function run(context: BenchContext): Promise<void> {
         reportFiles(report, { name, variants, results })
       }
     }
-    report.note(
-      'Latency is at half of the throughput of the slowest cluster. CPU time and bytes are those of all stores.',
-    )
-    report.note('`control` compares two equal clusters. A ratio within its interval is no measurable difference.')
+    report.note('Latency is at half of the throughput of the slowest cluster. CPU time includes PD, and bytes do not.')
+    report.note('`control` compares two equal clusters. A measurable ratio is further from 1 than its whole interval.')
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }
