@@ -46,8 +46,9 @@ export class Tpcc {
 
   /** Runs about `count` transactions of all five types. Returns how many have succeeded, and how long that took. */
   async run(count: number): Promise<{ count: number; seconds: number }> {
-    const perThread = Math.ceil(count / runThreadCount)
-    const lines = await this.#runToEnd('run', '--threads', `${runThreadCount}`, '--count', `${perThread}`)
+    // go-tpc divides the count among its threads, and rounds down.
+    const total = runThreadCount * Math.ceil(count / runThreadCount)
+    const lines = await this.#runToEnd('run', '--threads', `${runThreadCount}`, '--count', `${total}`)
     const summaries = [
       ...lines.join('\n').matchAll(/^\[Summary\] [A-Z_]+(?<!_ERR) - Takes\(s\): ([\d.]+), Count: (\d+)/gm),
     ]
