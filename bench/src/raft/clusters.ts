@@ -25,8 +25,6 @@ pd-store-heartbeat-tick-interval = "1s"
 
 export interface StrataStore {
   readonly pid: number
-  /** Address of the HTTP status server, which serves `/config`. */
-  readonly statusAddress: string
   /** Returns the values of the metric's series whose labels contain `label`. */
   metric(name: string, label?: string): Promise<number[]>
 }
@@ -73,7 +71,7 @@ export async function startStrataCluster(
         const series = lines.filter((line) => line.split(/[{ ]/)[0] === name && line.includes(label))
         return series.map((line) => Number(line.split(' ').at(-1)))
       }
-      stores.push({ pid, statusAddress, metric })
+      stores.push({ pid, metric })
     }
     while ((await voterCount(address)) < storeCount) await new Promise((resolve) => setTimeout(resolve, pollIntervalMs))
     return {
