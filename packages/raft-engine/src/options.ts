@@ -29,7 +29,10 @@ export interface RaftEngineOptions {
   readonly recoveryReadBlockSize?: number
   /** Number of files read concurrently during recovery. Default 4, at least 1. */
   readonly recoveryThreads?: number
-  /** Minimum size of a batch's entries for the batch to be compressed. 0 disables compression. Default 8 KiB. */
+  /**
+   * Minimum size of a batch's entries for the batch to be compressed. 0 disables compression. Default 256 B. (TiKV: 8 KiB,
+   * which a batch reaches only under a high load.)
+   */
   readonly batchCompressionThreshold?: number
   /** LZ4 acceleration, 1 to 65537: higher is faster and compresses less. Default 1. */
   readonly compressionLevel?: number
@@ -173,7 +176,7 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
     recoveryThreads: checkSize('recovery-threads', options.recoveryThreads ?? 4, 1, 'at least 1'),
     batchCompressionThreshold: checkSize(
       'batch-compression-threshold',
-      options.batchCompressionThreshold ?? KiB(8),
+      options.batchCompressionThreshold ?? 256,
       0,
       'a number of bytes, or 0 to disable compression',
     ),

@@ -6,7 +6,10 @@ import { openRaftEngine } from '../src/index.ts'
 import { clock, newDisk } from './crash/log-workload.ts'
 
 const open = (fileSystem: FileSystem) =>
-  openRaftEngine({ fileSystem, clock }, { directory: '/log', targetFileSize: KiB(1), purgeThreshold: KiB(2) })
+  openRaftEngine(
+    { fileSystem, clock },
+    { directory: '/log', targetFileSize: KiB(1), purgeThreshold: KiB(2), batchCompressionThreshold: 0 },
+  )
 const one = [Uint8Array.of(1)]
 
 describe('append', () => {
@@ -89,4 +92,16 @@ it('rejects a misspelt listener, and reads with invalid numbers', async () => {
     () => log.entries(1, 1, undefined as never),
   ])
     expect(read).toThrow(InvalidArgumentError)
+})
+
+it('compresses a batch of a few hundred bytes by default', async () => {
+  const disk = newDisk(1)
+  const log = await openRaftEngine({ fileSystem: disk, clock }, { directory: '/log' })
+  const entry = new TextEncoder().encode('t_users_r_00000042'.repeat(20))
+
+  const writtenBytes = await log.write([{ type: 'append', regionId: 1, firstIndex: 1, entries: [entry] }])
+
+  expect(writtenBytes).toBeLessThan(entry.length / 2)
+  const reopened = await openRaftEngine({ fileSystem: disk.cloneAfterPowerFailure(), clock }, { directory: '/log' })
+  expect(await reopened.entry(1, 1)).toEqual(entry)
 })

@@ -12,7 +12,7 @@ function opener() {
   return (deps: Partial<RaftEngineDeps> = {}) =>
     openRaftEngine(
       { fileSystem, clock: systemClock(), ...deps },
-      { directory: '/log', compressionLevel: 3, recoveryMode: 'absolute-consistency' },
+      { directory: '/log', batchCompressionThreshold: 8192, compressionLevel: 3, recoveryMode: 'absolute-consistency' },
     )
 }
 

@@ -125,7 +125,7 @@ it('a file that a crashed process has created survives a power failure after the
 
 it('damage to the last rewritten batch is noticed after a crash', async () => {
   const disk = newDisk(1)
-  const { log } = await open(disk, { targetFileSize: KiB(1), purgeThreshold: KiB(2) })
+  const { log } = await open(disk, { targetFileSize: KiB(1), purgeThreshold: KiB(2), batchCompressionThreshold: 0 })
   await log.append(1, [entry(1)])
   for (let round = 0; round < 10; round++) await log.append(2, [new Uint8Array(KiB(1))])
   await log.write([{ type: 'clean', regionId: 2 }], { sync: true })

@@ -188,9 +188,9 @@ export const raftKeys = {
     'Number of log files read concurrently during recovery.',
   ),
   'raft-engine.batch-compression-threshold': size(
-    '8KiB',
+    '256B',
     { min: '0B' },
-    'Log batches of at least this size are compressed. 0 = disabled.',
+    "Log batches of at least this size are compressed. 0 = disabled. TiKV's default is 8KiB.",
   ),
   'raft-engine.bytes-per-sync': size(
     '4MiB',
