@@ -83,6 +83,8 @@ interface Candidate {
 
 /** A scan yields to the event loop after this many locks. */
 const locksPerYield = 1024
+/** Most regions have few locks, but a store can gain thousands of leaders at once. */
+const regionsPerYield = 16
 
 /**
  * Tracks the resolved timestamp of each region that this store leads. No further change will commit at or below a
@@ -292,6 +294,7 @@ export class ResolvedTimestamps implements RegionObserver {
   async #runScans(): Promise<void> {
     // Do not scan synchronously within the store's callback.
     await Promise.resolve()
+    let scannedCount = 0
     for (const tracked of this.#scanQueue) {
       this.#scanQueue.delete(tracked)
       const { locks } = tracked
@@ -305,6 +308,7 @@ export class ResolvedTimestamps implements RegionObserver {
         locks.invalidate()
         if (!this.#isClosed) this.#deps.onError(error as Error, tracked.region.id)
       }
+      if (++scannedCount % regionsPerYield === 0) await yieldToEventLoop(this.#deps.clock)
     }
     // Clear this synchronously after finding the queue empty, so that the next `#scheduleScan` starts a new run.
     this.#scanning = undefined

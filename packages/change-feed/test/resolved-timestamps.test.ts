@@ -1,7 +1,7 @@
 import type { Modify, Timestamp } from '@stratakv/core'
 import { ByteQuota } from '@stratakv/core/internal'
 import { createLock, encodeKey, encodeLock, type LockKind } from '@stratakv/mvcc'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { LockTracker } from '../src/lock-tracker.ts'
 import { LeaderRegions } from './support/leader-regions.ts'
 
@@ -131,3 +131,25 @@ describe('resolved timestamps', () => {
     expect(resolved.resolvedTsOf(1)).toBe(102n)
   })
 })
+
+it('yields to the event loop while it scans the locks of many new leaders', async () => {
+  const { resolved, regions, clock, leaderIds } = await withRegions(100)
+  for (const id of leaderIds) await regions.loseLeadership(id)
+  const scans = vi.spyOn(regions, 'snapshot')
+
+  await Promise.all(leaderIds.map((id) => regions.winLeadership(id)))
+  await new Promise(setImmediate)
+  expect(scans.mock.calls.length).toBeLessThan(50)
+
+  await clock.settle(resolved.advance(), 1000)
+  expect(leaderIds.filter((id) => resolved.resolvedTsOf(id) === undefined)).toEqual([])
+})
+
+async function withRegions(count: number) {
+  const store = new LeaderRegions()
+  for (let index = 1; index < count; index++) {
+    const key = encodeKey(Uint8Array.of(index))
+    await store.clock.settle(store.regions.split(1, key, { regionId: 1 + 2 * index, peerIds: [2 + 2 * index] }), 1000)
+  }
+  return { ...store, leaderIds: store.leaderIds }
+}

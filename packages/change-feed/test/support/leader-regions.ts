@@ -25,6 +25,7 @@ export interface LeaderRegionsOptions {
 /** The regions of one store, with their resolved timestamps and a counter in place of PD. */
 export class LeaderRegions {
   readonly engine = createMemoryEngine()
+  readonly clock = simulatedClock()
   readonly regions: LocalRegions
   readonly resolved: ResolvedTimestamps
   /** The published resolved timestamps, in order. */
@@ -41,7 +42,7 @@ export class LeaderRegions {
     this.regions = new LocalRegions({ engine, storeId: 1, regions: [wholeRegion] })
     this.resolved = new ResolvedTimestamps(
       {
-        clock: simulatedClock(),
+        clock: this.clock,
         placementDriver: { timestamps: async () => this.now() },
         leaders: {
           view: (id) => this.#view(id, confirm === undefined),

@@ -98,6 +98,8 @@ const maxCatchUpMs = 1500
 const catchUpPollIntervalMs = 10
 /** When a conf change is validated, a voter counts as healthy if it has responded within this time. */
 const responsiveWindowMs = 5000
+/** Every new leader has its size measured, and a read from memory does not yield to the event loop by itself. */
+const regionsPerYield = 16
 
 /**
  * Communicates with PD for the regions that this store leads. It sends region heartbeats periodically and after every
@@ -407,9 +409,11 @@ export class PdWorker {
   async #checkSizes(): Promise<void> {
     const { splitCheckDiffBytes: diffBytes, split } = this.#options
     this.#countingBudgetBytes = Math.min(this.#countingBudgetBytes + diffBytes, split.maxBytes)
+    const limits = { diffBytes, ...split }
+    let measuredCount = 0
     for (const replica of [...this.#deps.store.replicas.values()]) {
       if (this.#isClosed || !replica.isLeader) continue
-      const needsScan = this.#takeCountingBudget(replica) || this.#stats.needsScan(replica, { ...split, diffBytes })
+      const needsScan = this.#takeCountingBudget(replica) || this.#stats.needsScan(replica, limits)
       if (needsScan === false) continue
       // If the region has no valid size measurement, count the writes since the replica was opened. Earlier writes
       // can be ignored, because a previous leader would have split the region if they had made it too large.
@@ -419,6 +423,7 @@ export class PdWorker {
       } catch (error) {
         this.#reportError(error as Error, replica.regionId)
       }
+      if (++measuredCount % regionsPerYield === 0) await this.#yieldToEventLoop()
     }
   }
 

@@ -106,3 +106,27 @@ it('splits again if a region is still too large after a split', async () => {
   expect([...store.replicas.values()]).toHaveLength(4)
   await close()
 })
+
+it('yields to the event loop while it estimates the sizes of many new leaders', async () => {
+  const { clock, store, close } = await start()
+  const replica = store.replicas.get(1)!
+  const requests = Array.from({ length: 99 }, (_, index) => ({
+    splitKey: Uint8Array.of(1 + index),
+    regionId: 1000 + index,
+    peerIds: [2000 + index],
+  }))
+  const body = { type: 'split', requests, rightDerive: true } as const
+  const estimate = store.engine.approximateSizeBytes.bind(store.engine)
+  const regionCountsByTurn = [0]
+  vi.spyOn(store.engine, 'approximateSizeBytes').mockImplementation((cf, ...range) => {
+    if (cf === 'write' && regionCountsByTurn[0]!++ === 0) clock.after(0, () => regionCountsByTurn.unshift(0))
+    return estimate(cf, ...range)
+  })
+
+  await clock.settle(replica.propose({ epoch: replica.region.epoch, body }), electionMs)
+  await clock.advance(electionMs + checkMs)
+
+  expect(regionCountsByTurn.reduce((sum, count) => sum + count)).toBeGreaterThanOrEqual(100)
+  expect(Math.max(...regionCountsByTurn)).toBeLessThan(50)
+  await close()
+})
