@@ -320,7 +320,7 @@ class RocksdbEngine implements KvEngine {
     this.#checkOpen()
     if (isEmptyRange(start, end)) return 0
     if (start.length === 0 && end.length === 0) return readFileBytes(this.#database, cf)
-    const request = { ...sizeSample, cf, lower: start, upper: end }
+    const request = { cf, lower: start, upper: end, ...sizeSample }
     const { count, bytes: sampleBytes, isComplete } = await this.#withSnapshot((snapshot) => snapshot.scan(request))
     if (isComplete) return sampleBytes
     return Math.round(sampleBytes * Math.max(1, this.approximateKeyCount(cf, start, end) / count))

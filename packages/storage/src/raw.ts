@@ -434,10 +434,10 @@ export class RawStore {
       return forCas
         ? scheduler.execute(atomicStoreCommand(context.kv, keys[0], changes, writer), options)
         : scheduler.write(command, context.kv, changes, {
-            ...options,
             writer,
             firstKey: keys[0],
             latchKeys: this.#latchKeysOf(changes),
+            ...options,
           })
     } catch (error) {
       return Promise.reject(error)

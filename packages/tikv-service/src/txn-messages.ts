@@ -126,8 +126,8 @@ export function toPessimisticLockResponse(
   if (isForceLock(request)) return kvrpcpb.PessimisticLockResponse.create({ results: results.map(toKeyResult) })
   const { returnValues, checkExistence } = request
   return kvrpcpb.PessimisticLockResponse.create({
-    ...(returnValues && { values: results.map(({ value }) => value ?? emptyBytes) }),
-    ...((returnValues || checkExistence) && { notFounds: results.map(({ exists }) => !exists) }),
+    values: returnValues ? results.map(({ value }) => value ?? emptyBytes) : [],
+    notFounds: returnValues || checkExistence ? results.map(({ exists }) => !exists) : [],
   })
 }
 

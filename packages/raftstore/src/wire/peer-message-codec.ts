@@ -49,7 +49,8 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       regionEpoch: RegionEpoch.create(epoch),
       isTombstone,
       mergeTarget: mergedInto && regionToMessage(mergedInto),
-      ...(range && { startKey: range.startKey, endKey: range.endKey }),
+      startKey: range?.startKey ?? noBytes,
+      endKey: range?.endKey ?? noBytes,
       // The full key range has two empty bounds, so on the wire it is indistinguishable from a missing range. A marker
       // in `extraCtx` therefore indicates that the message has a range.
       extraCtx: range === undefined ? noBytes : rangeMarker,
@@ -97,7 +98,6 @@ function fromRaftMessage(record: RaftMessage): PeerMessage {
   if (fromPeer === undefined || toPeer === undefined) throw peerMessageError('the sender or the receiver is missing')
   if (message === undefined) throw peerMessageError('the message body is missing')
 
-  const checkPeers = extraMsg?.checkPeers.map((peer) => validatePeer(peerFromMessage(peer))) ?? []
   return {
     regionId,
     from: validatePeer(peerFromMessage(fromPeer)),
@@ -105,9 +105,11 @@ function fromRaftMessage(record: RaftMessage): PeerMessage {
     epoch: { confVer: regionEpoch?.confVer ?? 0, version: regionEpoch?.version ?? 0 },
     range: extraCtx.length === 0 ? undefined : { startKey, endKey },
     isTombstone,
-    ...(mergeTarget && { mergedInto: regionFromMessage(mergeTarget) }),
-    ...(extraMsg && { extra: parseExtraKind(extraMsg) }),
-    ...(checkPeers.length > 0 && { checkPeers }),
+    mergedInto: mergeTarget && regionFromMessage(mergeTarget),
+    extra: extraMsg && parseExtraKind(extraMsg),
+    checkPeers: extraMsg?.checkPeers.length
+      ? extraMsg.checkPeers.map((peer) => validatePeer(peerFromMessage(peer)))
+      : undefined,
     status: parseStatus(record),
     message: messageFromProto(message),
   }

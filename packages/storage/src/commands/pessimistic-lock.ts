@@ -164,9 +164,9 @@ function* lockKeys(
     if (yielder.isPauseDue()) yield yielder.pause()
   }
   // A full disk must accept the lock, which may be for a deletion. The prewrite of a value is rejected.
-  const result = { ...finalResult(txn.changes, locked), addsData: false }
+  const result = { addsData: false, ...finalResult(txn.changes, locked) }
   // As in TiKV, a lock that could not be kept in memory is acknowledged only when it is applied.
-  return options.pipelined && !useInMemoryLocks ? { ...result, respondAt: 'proposed' } : result
+  return options.pipelined && !useInMemoryLocks ? { respondAt: 'proposed', ...result } : result
 }
 
 /** The first lock that a pessimistic lock request has met. */

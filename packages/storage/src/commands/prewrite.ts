@@ -396,11 +396,11 @@ class Prewriter implements TxnConcurrencyControl {
         onePhaseCommitTs: this.tryOnePhase ? this.minCommitTs : 0n,
       },
       keyGuards: this.guards,
+      addsData: this.mutations.some(({ kind }) => kind === 'put' || kind === 'insert'),
       // A one-phase commit removes its pessimistic locks.
       ...(this.tryOnePhase && {
         released: [{ startTs: this.txn.startTs, commitTs: this.minCommitTs, changes: this.txn.changes }],
       }),
-      addsData: this.mutations.some(({ kind }) => kind === 'put' || kind === 'insert'),
     }
   }
 
