@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { runCommand } from './kv/process.ts'
 
 const readProc = (pid: number, file: string) => readFileSync(`/proc/${pid}/${file}`, 'utf8')
@@ -19,6 +19,20 @@ export function totalCpuMicroseconds(pids: readonly number[]): number {
 /** Bytes that the process has caused to be written to a disk. */
 export function writtenBytes(pid: number): number {
   return Number(/^write_bytes: (\d+)/m.exec(readProc(pid, 'io'))![1])
+}
+
+/**
+ * Bytes that all processes have written to the block device of `directory`, after flushing its file system. Unlike
+ * {@link writtenBytes}, it includes the metadata and the journal. NaN if the file system has no single device.
+ */
+export async function deviceWrittenBytes(directory: string): Promise<number> {
+  const device = (await runCommand('stat', ['-c', '%Hd:%Ld', directory], '.')).trim()
+  const path = `/sys/dev/block/${device}/stat`
+  if (!existsSync(path)) return Number.NaN
+
+  await runCommand('sync', ['-f', directory], '.')
+  const [, , , , , , sectorCount] = readFileSync(path, 'utf8').trim().split(/\s+/)
+  return 512 * Number(sectorCount)
 }
 
 /** The highest resident set size so far. */

@@ -4,43 +4,40 @@ import { randomFraction } from '@stratakv/core'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { drawChart } from '../src/features/chart.ts'
-import { effectsAgainstFirst, isMeasurable } from '../src/features/effects.ts'
+import { estimateEffects, isMeasurable } from '../src/features/effects.ts'
 import { features, settingsOf } from '../src/features/variants.ts'
 
 const read = (path: string) => readFileSync(join(import.meta.dirname, '..', '..', path), 'utf8')
 
 describe('the effects of features', () => {
-  it('cancel a change of speed that affects a whole round', () => {
-    const [, effect] = effectsAgainstFirst([
-      [120, 100],
-      [60, 50],
-      [90, 75],
-    ])
-
-    expect(effect!.ratio).toBeCloseTo(1.2)
-    expect(effect!.low).toBeCloseTo(1.2)
-    expect(effect!.high).toBeCloseTo(1.2)
-  })
-
-  it('have the interval of a paired t-test if there are only two variants', () => {
+  it('have the interval of a paired t-test', () => {
     // The logarithms of the ratios have a mean of 0.2 and a standard deviation of 0.1.
-    const [, effect] = effectsAgainstFirst([0.1, 0.2, 0.3].map((log) => [Math.exp(log), 1]))
+    const [effect] = estimateEffects([[0.1, 0.2, 0.3].map(Math.exp)])
 
     expect(Math.log(effect!.ratio)).toBeCloseTo(0.2)
     expect(Math.log(effect!.high)).toBeCloseTo(0.2 + (4.303 * 0.1) / Math.sqrt(3))
+  })
+
+  it('share their noise, so that rounds which agree by chance do not give a narrow interval', () => {
+    const [, steady] = estimateEffects([
+      [0.8, 1, 1.25],
+      [1.1, 1.1, 1.1],
+    ])
+
+    expect(steady!.low).toBeLessThan(1)
   })
 
   it('have intervals that contain the true ratio in 95% of runs, and are rarely measurable by chance', () => {
     const random = seededRandom(1)
     const noise = () => Math.exp(0.2 * (randomFraction(random) + randomFraction(random) + randomFraction(random) - 1.5))
     const runs = Array.from({ length: 2000 }, () =>
-      effectsAgainstFirst([1, 2, 3].map((speed) => [1, 1, 1, 1.5].map((truth) => truth * speed * noise()))),
+      estimateEffects([1, 1, 1.5].map((truth) => [1, 2, 3].map(() => truth * noise()))),
     )
 
-    const covering = runs.filter(([, , , effect]) => effect!.low < 1 / 1.5 && effect!.high > 1 / 1.5)
+    const covering = runs.filter(([, , effect]) => effect!.low < 1.5 && effect!.high > 1.5)
     expect(covering.length / runs.length).toBeGreaterThan(0.93)
     expect(covering.length / runs.length).toBeLessThan(0.97)
-    const falsePositives = runs.filter(([, control, effect]) => isMeasurable(effect!, control!))
+    const falsePositives = runs.filter(([control, effect]) => isMeasurable(effect!, control!))
     expect(falsePositives.length / runs.length).toBeLessThan(0.05)
   })
 

@@ -17,32 +17,24 @@ const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + 
 export const geometricMean = (values: readonly number[]): number => Math.exp(mean(values.map(Math.log)))
 
 /**
- * Compares the first variant with each variant, including itself. Every value comes from a cluster of its own, so the
- * intervals include the variation between processes.
+ * Estimates the ratio of each comparison. Every sample comes from two clusters of its own, so the intervals include the
+ * variation between processes.
  *
- * This is the analysis of a randomized complete block design, on logarithms. A round is a block: its clusters ran
- * interleaved, so a slow period of the machine cancels out. What neither the round nor the variant explains is noise,
- * which is assumed to be the same for all variants.
+ * This is a paired t-test on logarithms. The noise is assumed to be the same for all comparisons, so its variance is
+ * pooled.
  *
- * @param rounds `rounds[round][variant]` is positive. There must be at least two of each.
+ * @param samples `samples[comparison][round]` is a positive ratio. All comparisons have the same rounds, at least two.
  */
-export function effectsAgainstFirst(rounds: readonly (readonly number[])[]): Effect[] {
-  const logs = rounds.map((round) => round.map(Math.log))
-  const variantMeans = logs[0]!.map((_, variant) => mean(logs.map((round) => round[variant]!)))
-  const grandMean = mean(variantMeans)
-
-  const residuals = logs.flatMap((round) =>
-    round.map((value, variant) => value - mean(round) - variantMeans[variant]! + grandMean),
-  )
-  const degreesOfFreedom = (rounds.length - 1) * (variantMeans.length - 1)
+export function estimateEffects(samples: readonly (readonly number[])[]): Effect[] {
+  const logs = samples.map((ratios) => ratios.map(Math.log))
+  const roundCount = logs[0]!.length
+  const residuals = logs.flatMap((values) => values.map((value) => value - mean(values)))
+  const degreesOfFreedom = logs.length * (roundCount - 1)
   const variance = residuals.reduce((sum, residual) => sum + residual ** 2, 0) / degreesOfFreedom
   const tQuantile = tQuantiles[Math.min(degreesOfFreedom, tQuantiles.length) - 1]!
-  const margin = Math.exp(tQuantile * Math.sqrt((2 * variance) / rounds.length))
+  const margin = Math.exp(tQuantile * Math.sqrt(variance / roundCount))
 
-  return variantMeans.map((variantMean) => {
-    const ratio = Math.exp(variantMeans[0]! - variantMean)
-    return { ratio, low: ratio / margin, high: ratio * margin }
-  })
+  return samples.map(geometricMean).map((ratio) => ({ ratio, low: ratio / margin, high: ratio * margin }))
 }
 
 /** True if the ratio is further from 1 than anything in the interval of `control`, which compares two equal clusters. */

@@ -5,8 +5,8 @@ import { MiB } from '@stratakv/core'
 import type { Bench, BenchContext } from '../bench.ts'
 import { buildSlowDisk, type DiskModel } from '../raft-engine/slow-disk.ts'
 import type { Report } from '../report.ts'
-import { effectsAgainstFirst, geometricMean, isMeasurable } from './effects.ts'
-import { type ClusterResult, fileTypes, type RoundPlan, runRound, type Schedule, storeCount } from './round.ts'
+import { estimateEffects, geometricMean, isMeasurable } from './effects.ts'
+import { type ClusterResult, fileTypes, type PairResult, runPair, type Schedule, sides, storeCount } from './pair.ts'
 import { commonSettings, type Variant } from './variants.ts'
 import { callerCount, rowCountOf, valueBytes, workloads } from './workloads.ts'
 
@@ -29,17 +29,15 @@ const metrics = [
   { name: 'throughput', unit: 'txn/s', better: 'higher', key: 'throughput' },
   { name: 'cpu', unit: 'us/txn', better: 'lower', key: 'cpuUs' },
   { name: 'bytes-written', unit: 'B/txn', better: 'lower', key: 'writtenBytes' },
+  { name: 'device-bytes', unit: 'B/txn', better: 'lower', key: 'deviceBytes' },
   { name: 'p50', unit: 'ms', better: 'lower', key: 'p50Ms' },
   { name: 'p99', unit: 'ms', better: 'lower', key: 'p99Ms' },
 ] as const
 
-/** `results[round][variant]`, and what was measured. */
+/** The pairs of clusters that measured one feature, or the control: one pair for each round. */
 interface Comparison {
-  /** `WORKLOAD/DISK` */
-  readonly name: string
-  /** `on`, `control`, and then the features. */
-  readonly variants: readonly Variant[]
-  readonly results: readonly (readonly ClusterResult[])[]
+  readonly variant: Variant
+  readonly pairs: PairResult[]
 }
 
 async function run(context: BenchContext): Promise<void> {
@@ -79,49 +77,44 @@ async function run(context: BenchContext): Promise<void> {
           continue
         }
 
-        const variants = ['on', 'control', ...selected] as const
-        const plan: RoundPlan = { context, workload, variants, slowDisk, disk, schedule }
-        const results: ClusterResult[][] = []
-        for (let round = 0; round < roundCount; round++) results.push(await runRound(plan, round))
-        reportEffects(report, { name, variants, results })
-        reportFiles(report, { name, variants, results })
+        const comparisons = (['control', ...selected] as const).map((variant): Comparison => ({ variant, pairs: [] }))
+        for (let round = 0; round < roundCount; round++)
+          for (const { variant, pairs } of comparisons)
+            pairs.push(await runPair({ context, workload, variant, slowDisk, disk, schedule }, round))
+        reportEffects(report, name, comparisons)
+        const raftEngine = comparisons.find(({ variant }) => variant === 'raft-engine')
+        if (raftEngine !== undefined) reportFiles(report, name, raftEngine.pairs)
       }
     }
-    report.note('Latency is at half of the throughput of the slowest cluster. CPU time includes PD, and bytes do not.')
+    report.note('Latency is at half of the throughput of the slower cluster. CPU time and `device-bytes` include PD.')
     report.note('`control` compares two equal clusters. A measurable ratio is further from 1 than its whole interval.')
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }
 }
 
-/** Reports the cases `FEATURE/METRIC/WORKLOAD/DISK`. */
-function reportEffects(report: Report, { name, variants, results }: Comparison): void {
-  for (const [index, variant] of variants.entries()) {
-    if (variant === 'on') continue
+/** Reports the cases `FEATURE/METRIC/WORKLOAD/DISK`. The first comparison is the control. */
+function reportEffects(report: Report, name: string, comparisons: readonly Comparison[]): void {
+  for (const [index, { variant, pairs }] of comparisons.entries()) {
     for (const { name: metric, unit, better, key } of metrics) {
-      const values = results.map((round) => round.map((result) => result[key]))
-      if (Number.isNaN(values[0]![0])) continue
-
+      if (Number.isNaN(pairs[0]!.on[key])) continue
       const common = { case: `${variant}/${metric}/${name}`, better }
-      const meanOf = (at: number) => geometricMean(values.map((round) => round[at]!))
-      report.measure({ ...common, impl: 'on', value: meanOf(0), unit })
-      report.measure({ ...common, impl: 'off', value: meanOf(index), unit })
+      for (const impl of sides)
+        report.measure({ ...common, impl, value: geometricMean(pairs.map((pair) => pair[impl][key])), unit })
 
-      const effects = effectsAgainstFirst(values)
+      const effects = estimateEffects(comparisons.map((each) => each.pairs.map(({ on, off }) => on[key] / off[key])))
       const { ratio, low, high } = effects[index]!
-      const measurable = isMeasurable(effects[index]!, effects[variants.indexOf('control')]!)
+      const measurable = isMeasurable(effects[index]!, effects[0]!)
       report.ratio({ ...common, ratio, against: 'off', uncertainty: { low, high, measurable } })
     }
   }
 }
 
 /** Accounts for the bytes and syncs with and without Raft Engine, as `raft-engine/file-UNIT/WORKLOAD/DISK/FILE-TYPE`. */
-function reportFiles(report: Report, { name, variants, results }: Comparison): void {
-  if (!variants.includes('raft-engine')) return
-  const sides = { on: variants.indexOf('on'), off: variants.indexOf('raft-engine') }
+function reportFiles(report: Report, name: string, pairs: readonly PairResult[]): void {
   const reportMean = (unit: 'bytes' | 'syncs', part: string, of: (result: ClusterResult) => number) => {
-    for (const [impl, index] of Object.entries(sides)) {
-      const value = results.reduce((sum, round) => sum + of(round[index]!), 0) / results.length
+    for (const impl of sides) {
+      const value = pairs.reduce((sum, pair) => sum + of(pair[impl]), 0) / pairs.length
       const common = { case: `raft-engine/file-${unit}/${name}/${part}`, better: 'lower' } as const
       report.measure({ ...common, impl, value, unit: unit === 'bytes' ? 'B/txn' : 'syncs/txn' })
     }

@@ -29,10 +29,11 @@ export const commonSettings: Settings = {
   // All leaders stay on the first store, because their placement would otherwise differ between clusters.
   'schedule.leader-schedule-limit': 0,
   'schedule.hot-region-schedule-limit': 0,
-  // With the default sizes, a run would end before the first flush, compaction and purge.
-  'rocksdb.defaultcf.write-buffer-size': '4MiB',
+  // With the default sizes, a run would end before the first flush, compaction and purge. With these, the log files are
+  // recycled from the warm-up on, and the measured slices include about one compaction.
+  'rocksdb.defaultcf.write-buffer-size': '2MiB',
   'raft-engine.target-file-size': '2MiB',
-  'raft-engine.purge-threshold': '16MiB',
+  'raft-engine.purge-threshold': '8MiB',
 }
 
 export function settingsOf(variant: Variant): Settings {

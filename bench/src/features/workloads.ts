@@ -47,7 +47,7 @@ export interface Workload {
   connect(context: BenchContext, target: Target): Promise<Client>
 }
 
-/** The features that TiKV 6.1 claims to make writes faster. Each further one costs a cluster and a TiDB per round. */
+/** The features that TiKV 6.1 claims to make writes faster. Each further one costs two clusters with TiDB per round. */
 const sqlFeatures: readonly Feature[] = ['async-io', 'raft-engine', 'in-memory-locks', 'all']
 
 const exitTimeoutMs = 10_000
