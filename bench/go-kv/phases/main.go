@@ -28,12 +28,8 @@ const writeTimeout = 30 * time.Second
 
 // phase is one part of the output. Latencies count from a write's scheduled start.
 type phase struct {
-	Seconds float64 `json:"seconds"`
-	Written int     `json:"written"`
-	Failed  int     `json:"failed"`
-	P50Ms   float64 `json:"p50Ms"`
-	P99Ms   float64 `json:"p99Ms"`
-	MaxMs   float64 `json:"maxMs"`
+	LatenciesMs []float64 `json:"latenciesMs"`
+	Failed      int       `json:"failed"`
 }
 
 type options struct {
@@ -102,75 +98,62 @@ func split(ctx context.Context, client *rawkv.Client, o options) error {
 	return nil
 }
 
+// recorder collects the phases. The last one is the current one.
 type recorder struct {
-	mutex     sync.Mutex
-	latencies [][]time.Duration
-	failed    []int
+	mutex  sync.Mutex
+	phases []*phase
 }
 
-func (r *recorder) add(phase int, latency time.Duration, err error) {
+func (r *recorder) beginPhase() {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	for len(r.latencies) <= phase {
-		r.latencies = append(r.latencies, nil)
-		r.failed = append(r.failed, 0)
-	}
-	r.latencies[phase] = append(r.latencies[phase], latency)
+	r.phases = append(r.phases, &phase{LatenciesMs: []float64{}})
+}
+
+func (r *recorder) current() *phase {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	return r.phases[len(r.phases)-1]
+}
+
+func (r *recorder) add(to *phase, latency time.Duration, err error) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	to.LatenciesMs = append(to.LatenciesMs, milliseconds(latency))
 	if err != nil {
-		r.failed[phase]++
+		to.Failed++
 	}
 }
 
-func write(ctx context.Context, client *rawkv.Client, o options) []phase {
+func write(ctx context.Context, client *rawkv.Client, o options) []*phase {
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGUSR1, syscall.SIGTERM)
-	start := time.Now()
-	phaseStarts := []time.Time{start}
-	var current atomic.Int64
+	var written recorder
+	written.beginPhase()
 	var stopped atomic.Bool
 	go func() {
-		for received := range signals {
-			phaseStarts = append(phaseStarts, time.Now())
-			if received == syscall.SIGTERM {
-				stopped.Store(true)
-				return
-			}
-			current.Add(1)
+		for <-signals != syscall.SIGTERM {
+			written.beginPhase()
 		}
+		stopped.Store(true)
 	}()
 	random := rand.New(rand.NewSource(o.seed))
-	value := make([]byte, o.valueSize)
-	random.Read(value)
-	var written recorder
 	var writes sync.WaitGroup
+	start := time.Now()
 	for count := 0; !stopped.Load(); count++ {
 		due := start.Add(time.Duration(float64(count) / o.rate * float64(time.Second)))
 		time.Sleep(time.Until(due))
-		at, key := int(current.Load()), keyOf(random.Intn(o.records))
+		current, key, value := written.current(), keyOf(random.Intn(o.records)), make([]byte, o.valueSize)
+		random.Read(value)
 		writes.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 			defer cancel()
 			err := client.Put(ctx, key, value)
-			written.add(at, time.Since(due), err)
+			written.add(current, time.Since(due), err)
 		})
 	}
 	writes.Wait()
-	phases := make([]phase, len(written.latencies))
-	for at, latencies := range written.latencies {
-		if len(latencies) == 0 {
-			continue
-		}
-		slices.Sort(latencies)
-		phases[at] = phase{
-			Seconds: phaseStarts[at+1].Sub(phaseStarts[at]).Seconds(),
-			Written: len(latencies) - written.failed[at],
-			Failed:  written.failed[at],
-			P50Ms:   milliseconds(latencies[len(latencies)/2]),
-			P99Ms:   milliseconds(latencies[len(latencies)*99/100]),
-			MaxMs:   milliseconds(latencies[len(latencies)-1]),
-		}
-	}
-	return phases
+	return written.phases
 }
 
 func milliseconds(d time.Duration) float64 {

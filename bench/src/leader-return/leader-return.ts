@@ -1,125 +1,123 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { StrataCluster } from '@stratakv/conformance'
-import { type Clock, sleep, systemClock } from '@stratakv/core'
 import type { Bench, BenchContext } from '../bench.ts'
+import { geometricMean } from '../features/effects.ts'
 import { buildDriver } from '../kv/driver.ts'
 import { hasCommand } from '../kv/process.ts'
-import { buildPhasedWriter, type Phase } from './phased-writer.ts'
+import { quantile } from '../profiling-overhead/paired-changes.ts'
+import type { Report } from '../report.ts'
+import { buildPhasedWriter } from './phased-writer.ts'
+import {
+  type MeasuredPhase,
+  type PhaseName,
+  type Phases,
+  recordCount,
+  runRound,
+  storeCount,
+  valueBytes,
+} from './round.ts'
 
-/** Like `leader-balance`, with real processes: client latency while leaders are rebalanced to a restarted store. */
+/** Like `leader-balance`, with real processes: client latency while leaders are rebalanced to a store. */
 export const leaderReturnBench: Bench = {
   name: 'leader-return',
-  summary: 'a store restarts under client-go writes: time until leaders are balanced again, and latency meanwhile',
+  summary: 'leaders return to a warm and to a restarted store under client-go writes: duration and latency',
+  hasSelectableCases: true,
   run,
 }
 
-const storeCount = 3
-const valueBytes = 1024
-const recordCount = 30_000
-const balanceTolerance = 0.05
-const pollIntervalMs = 100
-const maxBalanceMs = 300_000
+/** Fractions of the peak throughput. Smaller batches cost more per write, so half of it can keep all cores busy. */
+const loads = { 'half-load': 1 / 2, 'light-load': 1 / 8 }
 
-async function run({ report, quick, seed }: BenchContext): Promise<void> {
-  const regionCount = quick ? 12 : 3000
-  const steadySeconds = quick ? 1 : 15
-  report.begin({
-    stores: storeCount,
-    regions: regionCount,
-    valueBytes,
-    recordCount,
-    // The limit is the peak write throughput, which is measured first.
-    load: 'half of the limit',
-    steadySeconds,
-  })
-  if (!(await hasCommand('go', 'version'))) {
-    report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
-    return
-  }
-  const clock = systemClock()
+/** The reported periods, and the phases that each consists of. */
+const periods: Readonly<Record<string, readonly PhaseName[]>> = {
+  before: ['before'],
+  'warm-transfers': ['warm-transfers'],
+  restart: ['restart'],
+  'catch-up': ['catch-up'],
+  'cold-transfers': ['cold-transfers'],
+  meanwhile: ['catch-up', 'cold-transfers'],
+  after: ['after'],
+}
+
+async function run({ report, quick, seed, isSelected }: BenchContext): Promise<void> {
+  const roundCount = quick ? 1 : 3
+  const sizes = quick
+    ? { regionCount: 12, warmUpMs: 200, steadyMs: 500 }
+    : { regionCount: 3000, warmUpMs: 30_000, steadyMs: 15_000 }
+  const selected = Object.entries(loads)
+    .filter(([name]) => isSelected(name))
+    .slice(0, quick ? 1 : undefined)
+  report.begin({ storeCount, valueBytes, recordCount, roundCount, ...sizes, ...loads })
+  if (selected.length === 0) return
+  if (!(await hasCommand('go', 'version')))
+    return report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
+
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-leader-return-'))
   try {
     const [driver, writer] = [await buildDriver(directory), await buildPhasedWriter(directory)]
-    const cluster = await StrataCluster.start({ storeCount }, clock)
-    try {
-      const { pdAddress } = cluster
-      await writer.split(pdAddress, { regionCount, recordCount })
-      await waitForLeaderBalance(pdAddress, regionCount, clock)
-      const peak = await driver.drive(
-        { target: 'stratakv', impl: 'stratakv', address: pdAddress, stop: async () => {} },
-        { operation: 'raw-put', callerCount: 32, durationMs: steadySeconds * 1000, recordCount, valueBytes, seed },
+    const plan = { driver, writer, ...sizes, loads: selected.map(([, load]) => load) }
+    const rounds: Phases[][] = []
+    for (let round = 0; round < roundCount; round++) rounds.push(await runRound({ ...plan, seed: seed + round }))
+
+    for (const [index, [name]] of selected.entries())
+      reportLoad(
+        report,
+        name,
+        rounds.map((round) => round[index]!),
       )
-      const writesPerSecond = peak.opsPerSecond / 2
-      const writing = writer.write(pdAddress, { writesPerSecond, recordCount, valueBytes, seed })
-      // Let the client fill its region cache first.
-      await sleep(clock, steadySeconds * 1000)
-      writing.nextPhase()
-      await sleep(clock, steadySeconds * 1000)
-      writing.nextPhase()
-      const store = cluster.stores.at(-1)!
-      await store.stop('SIGTERM')
-      await cluster.restart(store)
-      writing.nextPhase()
-      const restartedAt = clock.now()
-      await waitForLeaderBalance(pdAddress, regionCount, clock)
-      const balancedMs = clock.now() - restartedAt
-      writing.nextPhase()
-      await sleep(clock, steadySeconds * 1000)
-      const phases = await writing.end()
-      await cluster.stop()
-      reportResults(report, phases, balancedMs)
-    } finally {
-      await cluster.remove()
-    }
+    report.note('Values are geometric means over the rounds. `meanwhile` is `catch-up` and `cold-transfers` together.')
   } finally {
     await rm(directory, { recursive: true, force: true })
   }
 }
 
-function reportResults(report: BenchContext['report'], phases: readonly Phase[], balancedMs: number): void {
-  const [, before, restart, meanwhile, after] = phases
-  const impl = 'stratakv'
-  report.measure({ case: 'time-to-balance', impl, value: balancedMs / 1000, unit: 's', better: 'lower' })
-  const phasesByName = { before, restart, meanwhile, after }
-  for (const [name, phase] of Object.entries(phasesByName)) {
-    if (phase === undefined) continue
-    const { p50Ms, p99Ms, maxMs, written, failed, seconds } = phase
-    report.measure({
-      case: `p99/${name}`,
-      impl,
-      value: p99Ms,
-      unit: 'ms',
-      better: 'lower',
-      extraColumns: {
-        'p50, ms': p50Ms.toFixed(2),
-        'max, ms': maxMs.toFixed(0),
-        'writes/s': (written / seconds).toFixed(0),
-        failed: failed.toString(),
-      },
+/** Reports the cases `METRIC/PERIOD/LOAD`. */
+function reportLoad(report: Report, load: string, rounds: readonly Phases[]): void {
+  const p99Of = ({ latenciesMs }: MeasuredPhase) => quantile(latenciesMs, 0.99)
+  const beforeMs = geometricMean(rounds.map(({ before }) => p99Of(before)))
+
+  for (const [period, names] of Object.entries(periods)) {
+    const samples = rounds.map((phases) => names.map((name) => phases[name]).reduce(concatenate))
+    const meanOf = (of: (phase: MeasuredPhase) => number) => geometricMean(samples.map(of))
+    const measure = (metric: string, value: number, unit: string, extraColumns = {}) =>
+      report.measure({
+        case: `${metric}/${period}/${load}`,
+        impl: 'stratakv',
+        value,
+        unit,
+        better: 'lower',
+        extraColumns,
+      })
+
+    measure('p99', meanOf(p99Of), 'ms', {
+      'each round, ms': samples.map((phase) => p99Of(phase).toFixed(0)).join(' '),
+      'p50, ms': meanOf(({ latenciesMs }) => quantile(latenciesMs, 0.5)).toFixed(1),
+      'writes/s': meanOf(({ latenciesMs, seconds }) => latenciesMs.length / seconds).toFixed(0),
+      failed: samples.reduce((sum, { failed }) => sum + failed, 0).toString(),
     })
+    if (period !== 'before')
+      report.ratio({
+        case: `p99/${period}/${load}`,
+        ratio: meanOf(p99Of) / beforeMs,
+        against: 'before',
+        better: 'lower',
+      })
+    measure('cores-busy', 100 * meanOf(({ busySeconds, seconds }) => busySeconds / seconds), '%')
+    if (period !== 'before' && period !== 'after')
+      measure(
+        'duration',
+        meanOf(({ seconds }) => seconds),
+        's',
+      )
   }
-  report.ratio({ case: 'p99/meanwhile', ratio: meanwhile!.p99Ms / before!.p99Ms, against: 'before', better: 'lower' })
-  report.note(
-    'meanwhile: from when the restarted store is serving until every store’s leader count is within 5% of the mean.',
-  )
 }
 
-/** Resolves when every store's leader count is within 5% of the mean. */
-async function waitForLeaderBalance(pdAddress: string, regionCount: number, clock: Clock): Promise<void> {
-  const deadline = clock.now() + maxBalanceMs
-  for (;;) {
-    const response = await fetch(`http://${pdAddress}/pd/api/v1/stores`)
-    const { stores } = (await response.json()) as { stores: readonly { status: { leader_count?: number } }[] }
-    const counts = stores.map(({ status }) => status.leader_count ?? 0)
-    const mean = counts.reduce((sum, count) => sum + count, 0) / storeCount
-    const isEven = counts.every((count) => Math.abs(count - mean) <= Math.max(1, mean * balanceTolerance))
-    if (mean * storeCount >= regionCount && isEven) return
-    if (clock.now() > deadline)
-      throw new Error(
-        `leaders are not balanced after ${maxBalanceMs / 1000} s: the leader counts are ${counts.join(', ')}`,
-      )
-    await sleep(clock, pollIntervalMs)
+function concatenate(first: MeasuredPhase, second: MeasuredPhase): MeasuredPhase {
+  return {
+    latenciesMs: [...first.latenciesMs, ...second.latenciesMs],
+    failed: first.failed + second.failed,
+    seconds: first.seconds + second.seconds,
+    busySeconds: first.busySeconds + second.busySeconds,
   }
 }

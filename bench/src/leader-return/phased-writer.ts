@@ -4,16 +4,11 @@ import { runCommand } from '../kv/process.ts'
 
 const exitTimeoutMs = 60_000
 
-/**
- * Statistics of the writes scheduled in one phase of a run. Latency is measured from a write's scheduled start time.
- */
+/** The writes that were scheduled in one phase of a run. */
 export interface Phase {
-  readonly seconds: number
-  readonly written: number
+  /** From each write's scheduled start. It includes the writes that failed. */
+  readonly latenciesMs: readonly number[]
   readonly failed: number
-  readonly p50Ms: number
-  readonly p99Ms: number
-  readonly maxMs: number
 }
 
 export interface SteadyLoad {
@@ -25,6 +20,7 @@ export interface SteadyLoad {
 
 /** A write load that runs until `end()` is called. */
 export interface PhasedWrites {
+  /** Sends a signal, so two calls without a pause in between may count as one. */
   nextPhase(): void
   /** Resolves with all phases when every write has completed. */
   end(): Promise<readonly Phase[]>
