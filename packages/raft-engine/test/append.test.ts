@@ -99,7 +99,9 @@ it('compresses a batch of a few hundred bytes by default', async () => {
   const log = await openRaftEngine({ fileSystem: disk, clock }, { directory: '/log' })
   const entry = new TextEncoder().encode('t_users_r_00000042'.repeat(20))
 
-  const writtenBytes = await log.write([{ type: 'append', regionId: 1, firstIndex: 1, entries: [entry] }])
+  const writtenBytes = await log.write([{ type: 'append', regionId: 1, firstIndex: 1, entries: [entry] }], {
+    sync: true,
+  })
 
   expect(writtenBytes).toBeLessThan(entry.length / 2)
   const reopened = await openRaftEngine({ fileSystem: disk.cloneAfterPowerFailure(), clock }, { directory: '/log' })
