@@ -10,7 +10,7 @@ import { freeAddresses, testDirectory } from './support/runbook.ts'
 import { quickConfigFlags, startNode, waitForReplicas, withPd } from './support/test-cluster.ts'
 
 const guide = readFileSync(new URL('../../../docs/guides/upgrades.md', import.meta.url), 'utf8')
-const oldestCommit = /next to this one is commit `(\w+)`/.exec(guide)![1]!
+const oldestCommit = /previous minor version is \S+ which is commit `(\w+)`/.exec(guide)![1]!
 const text = (value: Uint8Array | undefined) => (value === undefined ? undefined : new TextDecoder().decode(value))
 
 /** Clients that write until they are stopped, and remember what was acknowledged. No request may fail. */
