@@ -33,7 +33,9 @@ export class BlockReader {
   }
 
   async #load(location: BlockLocation): Promise<Uint8Array> {
-    const bytes = await this.#fetch(location)
+    const block = await this.#fetch(location)
+    // A compressor may return a view of a larger buffer, which the cache would keep alive without counting it.
+    const bytes = location.isCompressed && block.length < block.buffer.byteLength ? new Uint8Array(block) : block
     this.#deps.cache.put(location.slot, location.offset, bytes)
     return bytes
   }

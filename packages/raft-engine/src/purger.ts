@@ -211,7 +211,10 @@ export class Purger {
     await recycled?.trim()
   }
 
-  /** The uncompressed size of the live entries and key-value pairs in each append file. */
+  /**
+   * The size of the live entries and key-value pairs in each append file. A region's entries in a compressed block count
+   * with their uncompressed size, but with no more than the block takes on disk.
+   */
   #liveBytesByAppendSeq(): Map<number, number> {
     const { files, regions } = this.#deps
     const bytesBySeq = new Map<number, number>()
@@ -221,7 +224,15 @@ export class Purger {
     }
     for (const region of regions.all()) {
       const { locations } = region
-      for (let at = region.rewriteCount; at < locations.count; at++) add(locations.slot(at), locations.entryBytes(at))
+      let block: { readonly slot: number; readonly offset: number; leftBytes: number } | undefined
+      for (let at = region.rewriteCount; at < locations.count; at++) {
+        const [slot, offset] = [locations.slot(at), locations.blockOffset(at)]
+        if (block?.slot !== slot || block.offset !== offset)
+          block = { slot, offset, leftBytes: locations.storedBytes(at) }
+        const bytes = Math.min(locations.entryBytes(at), block.leftBytes)
+        block.leftBytes -= bytes
+        add(slot, bytes)
+      }
       for (const { key, value, slot } of region.storedValues()) add(slot, key.length + value.length)
     }
     return bytesBySeq

@@ -107,3 +107,10 @@ it('compresses a batch of a few hundred bytes by default', async () => {
   const reopened = await openRaftEngine({ fileSystem: disk.cloneAfterPowerFailure(), clock }, { directory: '/log' })
   expect(await reopened.entry(1, 1)).toEqual(entry)
 })
+
+it('keeps no more memory for a small compressed block than the read cache counts', async () => {
+  const log = await openRaftEngine({ fileSystem: newDisk(1), clock }, { directory: '/log', zeroCopy: true })
+  await log.append(1, [new Uint8Array(300)])
+
+  expect((await log.entry(1, 1))!.buffer.byteLength).toBe(300)
+})

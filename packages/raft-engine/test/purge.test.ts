@@ -102,6 +102,20 @@ it('frees the closed files below the threshold if space is short', async () => {
   await engine.close()
 })
 
+it('frees sparse files while space is short, although their live entries are larger than the files', async () => {
+  const engine = await open(newDisk(), { purgeThreshold: MiB(1), batchCompressionThreshold: 256 })
+  for (let count = 0; count < 1000; count++) await engine.append(count % 20 === 0 ? 1 : 2, [new Uint8Array(KiB(4))])
+  await engine.write([{ type: 'clean', regionId: 2 }], { sync: true })
+  const bytesBefore = engine.usedBytes()
+  expect(bytesBefore).toBeLessThan(50 * KiB(4))
+
+  await engine.purge({ isSpaceShort: true })
+
+  expect(engine.usedBytes()).toBeLessThan(bytesBefore / 4)
+  expect(await engine.entries(1, 1, 51)).toHaveLength(50)
+  await engine.close()
+})
+
 it('copies no files that are mostly live while space is short, and frees them once they are not', async () => {
   const disk = newDisk()
   const engine = await open(disk, { purgeThreshold: MiB(1) })

@@ -4,6 +4,9 @@ import type { AtomicGroupPosition } from '../atomic-group.ts'
 import type { BatchCompression } from '../format/batch-header.ts'
 import type { FormatVersion } from '../format/file-header.ts'
 import type { LogQueue } from '../format/file-name.ts'
+import { reachesBeyond } from '../log-bounds.ts'
+import { findBoundsFile } from './bounds-file.ts'
+import { examineTail } from './file-tail.ts'
 import { decodeGroupMarkerItem, ItemList, type LogItem, slicePayloads } from './item-list.ts'
 import { LogFileScan, type ScannedBatch } from './log-file-scan.ts'
 import { type LogFile, listLog } from './log-listing.ts'
@@ -88,17 +91,27 @@ export async function* dumpLog(deps: LogToolDeps, options: DumpOptions): AsyncGe
   const { files, totalBytes } = await listLog(context.fs, options.paths)
   const progress = new ToolProgress(options, totalBytes)
   const regions = options.regions === undefined ? undefined : new Set(options.regions)
-  for (const file of files) {
-    yield* dumpFile(context, file, regions, options.payloads ?? false, progress)
+  const bounds = (await findBoundsFile(context, options.paths, files))?.record
+  for (const [position, file] of files.entries()) {
+    const { queue, seq } = file
+    const isLast = files[position + 1]?.queue !== queue
+    const mayEndAt = (endOffset: number) => isLast && !reachesBeyond(bounds, queue, { seq, endOffset })
+    yield* dumpFile(context, file, { regions, payloads: options.payloads ?? false, mayEndAt }, progress)
     progress.fileDone('read', file.sizeBytes)
   }
+}
+
+interface FileDumpOptions {
+  readonly regions: ReadonlySet<RegionId> | undefined
+  readonly payloads: boolean
+  /** False if data after this offset is known to have been synced. */
+  readonly mayEndAt: (offset: number) => boolean
 }
 
 async function* dumpFile(
   deps: LogToolContext,
   file: LogFile,
-  regions: ReadonlySet<RegionId> | undefined,
-  payloads: boolean,
+  { regions, payloads, mayEndAt }: FileDumpOptions,
   progress: ToolProgress,
 ): AsyncGenerator<DumpRecord> {
   const { path, queue, seq } = file
@@ -130,15 +143,13 @@ async function* dumpFile(
     }
 
     const stop = scan.stop!
-    if (stop.kind !== 'end') {
-      yield {
-        type: 'corruption',
-        path,
-        offset: stop.offset,
-        errorKind: stop.error.errorKind,
-        detail: stop.error.detail,
-      }
+    if (stop.kind === 'end') return
+    if (stop.kind !== 'header' && mayEndAt(stop.offset)) {
+      // The last file of a log that was not closed can be longer than its contents.
+      const { kind } = await examineTail(deps, scan, stop.offset)
+      if (kind === 'zeros' || kind === 'recycled') return
     }
+    yield { type: 'corruption', path, offset: stop.offset, errorKind: stop.error.errorKind, detail: stop.error.detail }
   } finally {
     await scan.close()
   }

@@ -93,4 +93,13 @@ describe('dumpLog', () => {
     expect(records[5]).toMatchObject({ errorKind: 'checksum', path: pathOf(append), offset: 69 })
     expect(records[6]).not.toHaveProperty('payloads')
   })
+
+  it('takes unused space for corruption only if another file follows', async () => {
+    const preallocated = { ...append, tail: new Uint8Array(3000) }
+    const corruptionCount = async (...files: FixtureFile[]) =>
+      (await dump(await diskWith(...files))).filter(({ type }) => type === 'corruption').length
+
+    expect(await corruptionCount(preallocated)).toBe(0)
+    expect(await corruptionCount(preallocated, { ...append, seq: 4 })).toBe(1)
+  })
 })
