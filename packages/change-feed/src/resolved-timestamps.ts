@@ -85,6 +85,8 @@ interface Candidate {
 const locksPerYield = 1024
 /** Most regions have few locks, but a store can gain thousands of leaders at once. */
 const regionsPerYield = 16
+/** `advance` skips the regions whose scans take longer than this, so that they do not hold up the others. */
+const maxScanWaitMs = 100
 
 /**
  * Tracks the resolved timestamp of each region that this store leads. No further change will commit at or below a
@@ -181,7 +183,7 @@ export class ResolvedTimestamps implements RegionObserver {
       candidates.push({ tracked, version: tracked.region.epoch.version, maxResolvedTs })
     }
 
-    await this.#scanning
+    await this.#waitForScans()
     await leaders.awaitApplied()
 
     const unconfirmed: { readonly candidate: Candidate; readonly view: LeaderView }[] = []
@@ -289,6 +291,18 @@ export class ResolvedTimestamps implements RegionObserver {
     tracked.locks = new LockTracker(this.#quota)
     this.#scanQueue.add(tracked)
     this.#scanning ??= this.#runScans()
+  }
+
+  async #waitForScans(): Promise<void> {
+    const scanning = this.#scanning
+    if (scanning === undefined) return
+    await new Promise<void>((resolve) => {
+      const timer = this.#deps.clock.after(maxScanWaitMs, resolve)
+      void scanning.then(() => {
+        timer.cancel()
+        resolve()
+      })
+    })
   }
 
   async #runScans(): Promise<void> {

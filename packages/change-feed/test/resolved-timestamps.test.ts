@@ -145,6 +145,24 @@ it('yields to the event loop while it scans the locks of many new leaders', asyn
   expect(leaderIds.filter((id) => resolved.resolvedTsOf(id) === undefined)).toEqual([])
 })
 
+it('advances the other regions while the lock scan of one is slow', async () => {
+  const { resolved, regions, clock } = await withRegions(2)
+  const snapshot = regions.snapshot.bind(regions)
+  vi.spyOn(regions, 'snapshot').mockImplementationOnce((context) => {
+    const slow = snapshot(context)
+    const cursor = slow.iterate('lock')
+    vi.spyOn(cursor, 'seekToFirst').mockReturnValue(new Promise(() => {}))
+    vi.spyOn(slow, 'iterate').mockReturnValue(cursor)
+    return slow
+  })
+  await regions.loseLeadership(1)
+  await regions.winLeadership(1)
+
+  await clock.settle(resolved.advance(), 1000)
+
+  expect([resolved.resolvedTsOf(1), resolved.resolvedTsOf(3)]).toEqual([undefined, 101n])
+})
+
 async function withRegions(count: number) {
   const store = new LeaderRegions()
   for (let index = 1; index < count; index++) {
