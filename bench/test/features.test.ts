@@ -27,7 +27,14 @@ describe('the effects of features', () => {
     expect(steady!.low).toBeLessThan(1)
   })
 
-  it('have intervals that contain the true ratio in 95% of runs, and are rarely measurable by chance', () => {
+  it('are not measurable if their own rounds disagree', () => {
+    const steady = [0.99, 1, 1.01]
+    const [control, ...effects] = estimateEffects([steady, steady, steady, steady, steady, [1, 1.3, 1.6]])
+
+    expect(isMeasurable(effects.at(-1)!, control!)).toBe(false)
+  })
+
+  it('have intervals that contain the true ratio in at least 95% of runs, and are rarely measurable by chance', () => {
     const random = seededRandom(1)
     const noise = () => Math.exp(0.2 * (randomFraction(random) + randomFraction(random) + randomFraction(random) - 1.5))
     const runs = Array.from({ length: 2000 }, () =>
@@ -35,8 +42,8 @@ describe('the effects of features', () => {
     )
 
     const covering = runs.filter(([, , effect]) => effect!.low < 1.5 && effect!.high > 1.5)
-    expect(covering.length / runs.length).toBeGreaterThan(0.93)
-    expect(covering.length / runs.length).toBeLessThan(0.97)
+    expect(covering.length / runs.length).toBeGreaterThan(0.95)
+    expect(covering.length / runs.length).toBeLessThan(0.99)
     const falsePositives = runs.filter(([control, effect]) => isMeasurable(effect!, control!))
     expect(falsePositives.length / runs.length).toBeLessThan(0.05)
   })

@@ -20,24 +20,31 @@ export const geometricMean = (values: readonly number[]): number => Math.exp(mea
  * Estimates the ratio of each comparison. Every sample comes from two clusters of its own, so the intervals include the
  * variation between processes.
  *
- * This is a paired t-test on logarithms. The noise is assumed to be the same for all comparisons, so its variance is
- * pooled.
+ * This is a paired t-test on logarithms. A few rounds say little about the noise, so its variance is pooled over the
+ * comparisons. One whose rounds vary more than that keeps its own variance.
  *
  * @param samples `samples[comparison][round]` is a positive ratio. All comparisons have the same rounds, at least two.
  */
 export function estimateEffects(samples: readonly (readonly number[])[]): Effect[] {
   const logs = samples.map((ratios) => ratios.map(Math.log))
   const roundCount = logs[0]!.length
-  const residuals = logs.flatMap((values) => values.map((value) => value - mean(values)))
+  const variances = logs.map(
+    (values) => values.reduce((sum, value) => sum + (value - mean(values)) ** 2, 0) / (roundCount - 1),
+  )
   const degreesOfFreedom = logs.length * (roundCount - 1)
-  const variance = residuals.reduce((sum, residual) => sum + residual ** 2, 0) / degreesOfFreedom
   const tQuantile = tQuantiles[Math.min(degreesOfFreedom, tQuantiles.length) - 1]!
-  const margin = Math.exp(tQuantile * Math.sqrt(variance / roundCount))
 
-  return samples.map(geometricMean).map((ratio) => ({ ratio, low: ratio / margin, high: ratio * margin }))
+  return samples.map(geometricMean).map((ratio, index) => {
+    const variance = Math.max(variances[index]!, mean(variances))
+    const margin = Math.exp(tQuantile * Math.sqrt(variance / roundCount))
+    return { ratio, low: ratio / margin, high: ratio * margin }
+  })
 }
 
-/** True if the ratio is further from 1 than anything in the interval of `control`, which compares two equal clusters. */
-export function isMeasurable({ ratio }: Effect, control: Effect): boolean {
-  return Math.max(ratio, 1 / ratio) > Math.max(control.high, 1 / control.low)
+/**
+ * True if the effect's interval excludes 1, and its ratio is further from 1 than anything in the interval of `control`,
+ * which compares two equal clusters.
+ */
+export function isMeasurable({ ratio, low, high }: Effect, control: Effect): boolean {
+  return (low > 1 || high < 1) && Math.max(ratio, 1 / ratio) > Math.max(control.high, 1 / control.low)
 }

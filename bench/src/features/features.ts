@@ -1,8 +1,9 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { MiB } from '@stratakv/core'
 import type { Bench, BenchContext } from '../bench.ts'
+import { writtenBytes } from '../process-stats.ts'
 import { buildSlowDisk, type DiskModel } from '../raft-engine/slow-disk.ts'
 import type { Report } from '../report.ts'
 import { estimateEffects, geometricMean, isMeasurable } from './effects.ts'
@@ -65,6 +66,9 @@ async function run(context: BenchContext): Promise<void> {
     if (slowDisk === undefined)
       return report.note('Skipped: counting and delaying writes needs Linux and a C compiler.')
 
+    if (!countsWrittenBytes(directory))
+      return report.note('Skipped: the kernel does not count writes to the temporary directory. Set TMPDIR to a disk.')
+
     for (const workload of workloads) {
       const obstacle = await workload.findObstacle(context)
       // A quick run starts as few clusters as it can: the last feature of each workload, on one disk.
@@ -86,11 +90,19 @@ async function run(context: BenchContext): Promise<void> {
         if (raftEngine !== undefined) reportFiles(report, name, raftEngine.pairs)
       }
     }
-    report.note('Latency is at half of the throughput of the slower cluster. CPU time and `device-bytes` include PD.')
+    report.note('Latency is at half of the throughput of the slower cluster. CPU time includes PD.')
+    report.note('`device-bytes` includes the metadata of the file system, and the writes of all other processes.')
     report.note('`control` compares two equal clusters. A measurable ratio is further from 1 than its whole interval.')
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }
+}
+
+/** False on tmpfs, for example. */
+function countsWrittenBytes(directory: string): boolean {
+  const before = writtenBytes(process.pid)
+  writeFileSync(join(directory, 'probe'), new Uint8Array(MiB(1)))
+  return writtenBytes(process.pid) - before >= MiB(1)
 }
 
 /** Reports the cases `FEATURE/METRIC/WORKLOAD/DISK`. The first comparison is the control. */
@@ -122,8 +134,8 @@ function reportFiles(report: Report, name: string, pairs: readonly PairResult[])
 
   for (const type of fileTypes) reportMean('bytes', type, ({ files }) => files[type].bytes)
   // A sync writes the last page of a file although it is not full, so the next append writes that page again.
-  reportMean('bytes', 'partial-pages', ({ files, writtenBytes }) =>
-    fileTypes.reduce((rest, type) => rest - files[type].bytes, writtenBytes),
+  reportMean('bytes', 'partial-pages', ({ files, writtenBytes: total }) =>
+    fileTypes.reduce((rest, type) => rest - files[type].bytes, total),
   )
   for (const type of fileTypes) reportMean('syncs', type, ({ files }) => files[type].syncs)
 }

@@ -91,6 +91,7 @@ function reportLoad(report: Report, load: string, rounds: readonly Phases[]): vo
       })
 
     measure('p99', meanOf(p99Of), 'ms', {
+      'to before': `${(meanOf(p99Of) / beforeMs).toFixed(1)}x`,
       'each round, ms': samples.map((phase) => p99Of(phase).toFixed(0)).join(' '),
       'p50, ms': meanOf(({ latenciesMs }) => quantile(latenciesMs, 0.5)).toFixed(1),
       'writes/s': meanOf(({ latenciesMs, seconds }) => latenciesMs.length / seconds).toFixed(0),

@@ -18,7 +18,7 @@ const clock = systemClock()
  * The phases of a run at one load, in order. The last store loses its leaders twice: by an eviction, and by a restart.
  *
  * - `catch-up`: the restarted store is serving, and has no leader yet.
- * - `warm-transfers`, `cold-transfers`: until every store's leader count is within 5% of the mean.
+ * - `warm-transfers`, `cold-transfers`: from its first leader until every store's leader count is within 5% of the mean.
  */
 export type PhaseName =
   | 'start'
@@ -94,11 +94,10 @@ async function runPhases(cluster: StrataCluster, plan: RoundPlan, writesPerSecon
       await request(cluster, 'schedulers', { method: 'POST', body })
       await waitForStores(cluster, (stores) => !hasLeaders(stores))
       await sleep(clock, steadyMs / 2)
-    },
-    async 'warm-transfers'() {
       await request(cluster, `schedulers/evict-leader-scheduler-${id}`, { method: 'DELETE' })
-      await waitForStores(cluster, isBalanced(regionCount))
+      await waitForStores(cluster, hasLeaders)
     },
+    'warm-transfers': () => waitForStores(cluster, isBalanced(regionCount)),
     pause: () => sleep(clock, steadyMs / 2),
     async restart() {
       await store.stop('SIGTERM')
