@@ -38,6 +38,7 @@ const periods: Readonly<Record<string, readonly PhaseName[]>> = {
   'cold-transfers': ['cold-transfers'],
   meanwhile: ['catch-up', 'cold-transfers'],
   after: ['after'],
+  'low-priority-catch-up': ['low-priority-catch-up'],
 }
 
 async function run({ report, quick, seed, isSelected }: BenchContext): Promise<void> {
@@ -56,16 +57,12 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-leader-return-'))
   try {
     const [driver, writer] = [await buildDriver(directory), await buildPhasedWriter(directory)]
-    const plan = { driver, writer, ...sizes, loads: selected.map(([, load]) => load) }
-    const rounds: Phases[][] = []
-    for (let round = 0; round < roundCount; round++) rounds.push(await runRound({ ...plan, seed: seed + round }))
-
-    for (const [index, [name]] of selected.entries())
-      reportLoad(
-        report,
-        name,
-        rounds.map((round) => round[index]!),
-      )
+    for (const [name, load] of selected) {
+      const rounds: Phases[] = []
+      for (let round = 0; round < roundCount; round++)
+        rounds.push(await runRound({ driver, writer, load, seed: seed + round, ...sizes }))
+      reportLoad(report, name, rounds)
+    }
     report.note('Values are geometric means over the rounds. `meanwhile` is `catch-up` and `cold-transfers` together.')
   } finally {
     await rm(directory, { recursive: true, force: true })

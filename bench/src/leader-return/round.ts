@@ -1,4 +1,5 @@
-import { cpus } from 'node:os'
+import { readdirSync } from 'node:fs'
+import { constants, cpus, setPriority } from 'node:os'
 import { StrataCluster } from '@stratakv/conformance'
 import { sleep, systemClock } from '@stratakv/core'
 import type { Driver } from '../kv/driver.ts'
@@ -15,10 +16,12 @@ const maxWaitMs = 300_000
 const clock = systemClock()
 
 /**
- * The phases of a run at one load, in order. The last store loses its leaders twice: by an eviction, and by a restart.
+ * The phases of a round, in order. The last store loses its leaders by an eviction, and then by two restarts.
  *
  * - `catch-up`: the restarted store is serving, and has no leader yet.
  * - `warm-transfers`, `cold-transfers`: from its first leader until every store's leader count is within 5% of the mean.
+ * - `low-priority-catch-up`: the restarted store gets only the CPU time that the others leave, as if it did not share
+ *   their cores.
  */
 export type PhaseName =
   | 'start'
@@ -30,6 +33,8 @@ export type PhaseName =
   | 'catch-up'
   | 'cold-transfers'
   | 'after'
+  | 'second-restart'
+  | 'low-priority-catch-up'
 
 export interface MeasuredPhase extends Phase {
   readonly seconds: number
@@ -46,13 +51,13 @@ export interface RoundPlan {
   readonly warmUpMs: number
   /** The duration of each phase in which no leader moves. */
   readonly steadyMs: number
-  /** The offered loads, as fractions of the peak throughput. */
-  readonly loads: readonly number[]
+  /** The offered load, as a fraction of the peak throughput. */
+  readonly load: number
   readonly seed: number
 }
 
-/** Starts a cluster, and returns the phases for each load of the plan. */
-export async function runRound(plan: RoundPlan): Promise<Phases[]> {
+/** Starts a cluster, warms it up, and takes it through the phases. */
+export async function runRound(plan: RoundPlan): Promise<Phases> {
   const { driver, writer, regionCount, warmUpMs, steadyMs, seed } = plan
   const cluster = await StrataCluster.start({ storeCount }, clock)
   try {
@@ -64,16 +69,11 @@ export async function runRound(plan: RoundPlan): Promise<Phases[]> {
         { operation: 'raw-put', callerCount: 32, durationMs, recordCount, valueBytes, seed },
       )
 
-    const results: Phases[] = []
-    let peak: number | undefined
-    for (const load of plan.loads) {
-      // The previous load has left a new process.
-      await measurePeak(warmUpMs)
-      peak ??= (await measurePeak(steadyMs)).opsPerSecond
-      results.push(await runPhases(cluster, plan, load * peak))
-    }
+    await measurePeak(warmUpMs)
+    const peak = await measurePeak(steadyMs)
+    const phases = await runPhases(cluster, plan, plan.load * peak.opsPerSecond)
     await cluster.stop()
-    return results
+    return phases
   } finally {
     await cluster.remove()
   }
@@ -85,6 +85,12 @@ async function runPhases(cluster: StrataCluster, plan: RoundPlan, writesPerSecon
   const findIn = (stores: readonly PdStore[]) => stores.find((each) => each.store.address === cluster.addressOf(store))!
   const { id } = findIn(await listStores(cluster)).store
   const hasLeaders = (stores: readonly PdStore[]) => leaderCountOf(findIn(stores)) > 0
+  const restart = async () => {
+    await store.stop('SIGTERM')
+    await waitForStores(cluster, (stores) => !hasLeaders(stores))
+    await cluster.restart(store)
+  }
+
   const steps: Record<PhaseName, () => Promise<unknown>> = {
     // The client fills its region cache.
     start: () => sleep(clock, steadyMs),
@@ -99,14 +105,16 @@ async function runPhases(cluster: StrataCluster, plan: RoundPlan, writesPerSecon
     },
     'warm-transfers': () => waitForStores(cluster, isBalanced(regionCount)),
     pause: () => sleep(clock, steadyMs / 2),
-    async restart() {
-      await store.stop('SIGTERM')
-      await waitForStores(cluster, (stores) => !hasLeaders(stores))
-      await cluster.restart(store)
-    },
+    restart,
     'catch-up': () => waitForStores(cluster, hasLeaders),
     'cold-transfers': () => waitForStores(cluster, isBalanced(regionCount)),
     after: () => sleep(clock, steadyMs),
+    'second-restart': restart,
+    // It is the last phase, because raising the priority again would need privileges.
+    async 'low-priority-catch-up'() {
+      setLowestPriority(store.program!.pid)
+      await waitForStores(cluster, hasLeaders)
+    },
   }
 
   const writes = writer.write(cluster.pdAddress, { writesPerSecond, recordCount, valueBytes, seed })
@@ -124,6 +132,19 @@ async function runPhases(cluster: StrataCluster, plan: RoundPlan, writesPerSecon
   }
   if (phases.length !== times.length) throw new Error(`the writer has seen ${phases.length} of ${times.length} phases`)
   return Object.fromEntries(Object.keys(steps).map((name, at) => [name, { ...phases[at], ...times[at] }])) as Phases
+}
+
+/** On Linux, each thread has a priority of its own. */
+function setLowestPriority(pid: number): void {
+  const ids = process.platform === 'linux' ? readdirSync(`/proc/${pid}/task`).map(Number) : [pid]
+  for (const id of ids) {
+    try {
+      setPriority(id, constants.priority.PRIORITY_LOW)
+    } catch (error) {
+      const hasThreadEnded = (error as { info?: { code: string } }).info?.code === 'ESRCH'
+      if (!hasThreadEnded) throw error
+    }
+  }
 }
 
 function machineBusySeconds(): number {
