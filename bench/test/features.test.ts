@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { randomFraction } from '@stratakv/core'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { estimateEffects, isMeasurable } from '../src/effects.ts'
 import { drawChart } from '../src/features/chart.ts'
-import { estimateEffects, isMeasurable } from '../src/features/effects.ts'
 import { features, settingsOf } from '../src/features/variants.ts'
 
 const read = (path: string) => readFileSync(join(import.meta.dirname, '..', '..', path), 'utf8')

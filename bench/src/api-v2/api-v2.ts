@@ -2,35 +2,40 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Bench, BenchContext } from '../bench.ts'
+import { estimateEffects, geometricMean, isMeasurable } from '../effects.ts'
 import { topFunctionsBySelfTime } from '../kv/cpu-profile.ts'
-import { buildDriver, type DriverResult } from '../kv/driver.ts'
+import { buildDriver, type Driver } from '../kv/driver.ts'
 import { hasCommand } from '../kv/process.ts'
 import { type ServerUnderTest, startStrata } from '../kv/servers.ts'
-import { median } from '../raft-engine/comparison.ts'
+import type { Report } from '../report.ts'
 import { rotateForRound } from '../rounds.ts'
 
 const valueBytes = 256
 const callerCounts = [4, 128]
 const loadCallerCount = 64
 
-/**
- * `goal` is the target throughput of API V2 relative to V1. It is below 1 because V2 writes need a timestamp, and V2
- * reads must seek to the newest version.
- */
-const operations = [
-  { name: 'raw-put', goal: 0.9 },
-  { name: 'raw-get', goal: 0.8 },
-  { name: 'raw-scan', goal: 0.7 },
-] as const
+/** Gets and scans follow the puts, so that most keys have several versions, as in a production store. */
+const operations = ['raw-put', 'raw-get', 'raw-scan'] as const
 
-/** The two configurations to compare. Both use the same build. */
-const variants = [
-  { impl: 'v2', config: '[storage]\napi-version = 2\nenable-ttl = true\n' },
-  { impl: 'v1', config: '' },
-] as const
+/** The configuration of each node. All use the same build, and `control` is a second node like `v1`. */
+const configs = { v2: '[storage]\napi-version = 2\nenable-ttl = true\n', v1: '', control: '' }
 
-type VariantName = (typeof variants)[number]['impl']
-type Variant = ServerUnderTest & { readonly impl: VariantName }
+type Variant = keyof typeof configs
+
+const variants = Object.keys(configs) as readonly Variant[]
+
+type Node = ServerUnderTest & { readonly impl: Variant }
+
+/** Operations per second, by case and node. */
+type Round = ReadonlyMap<string, Readonly<Record<Variant, number>>>
+
+interface Settings {
+  readonly recordCount: number
+  /** For each of the three operations. */
+  readonly warmUpMs: number
+  readonly sliceCount: number
+  readonly sliceMs: number
+}
 
 export const apiV2Bench: Bench = {
   name: 'api-v2',
@@ -40,95 +45,100 @@ export const apiV2Bench: Bench = {
 
 async function run(context: BenchContext): Promise<void> {
   const { report, quick } = context
-  const settings = {
-    recordCount: quick ? 500 : 20_000,
+  const roundCount = quick ? 2 : 3
+  const settings: Settings = quick
+    ? { recordCount: 500, warmUpMs: 50, sliceCount: 1, sliceMs: 100 }
+    : { recordCount: 20_000, warmUpMs: 10_000, sliceCount: 3, sliceMs: 1_500 }
+  report.begin({
+    ...settings,
+    roundCount,
     valueBytes,
     scanKeys: 100,
     callers: callerCounts,
-    roundCount: quick ? 1 : 7,
-    durationMs: quick ? 200 : 2_000,
-  }
-  report.begin({ ...settings, durability: 'every write synced before it is acknowledged, on both sides' })
+    durability: 'every write synced before it is acknowledged, on both sides',
+  })
   if (!(await hasCommand('go', 'version'))) {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
   }
+
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-api-v2-'))
-  const profileDirectory = process.env.STRATA_BENCH_PROFILE === undefined ? undefined : join(directory, 'profile')
-  const started: Variant[] = []
   try {
-    for (const variant of variants) started.push(await start(directory, variant, profileDirectory))
-    await compare(context, settings, directory, started)
-    report.note('Driver and server share the cores of this machine in both configurations. A scan reads 100 keys.')
-  } finally {
-    for (const variant of started) await variant.stop()
-    if (profileDirectory !== undefined) {
-      for (const { impl } of started) {
+    const driver = await buildDriver(directory)
+    const rounds: Round[] = []
+    for (let round = 0; round < roundCount; round++) {
+      const isProfiled = process.env.STRATA_BENCH_PROFILE !== undefined && round === 0
+      const profileOf = (impl: Variant) => (isProfiled ? join(directory, `profile-${impl}`) : undefined)
+      const nodes: Node[] = []
+      try {
+        for (const impl of rotateForRound(variants, round))
+          nodes.push(await start(join(directory, `${impl}-${round}`), impl, profileOf(impl)))
+        rounds.push(await measure(driver, nodes, settings, context.seed + 1000 * round))
+      } finally {
+        for (const node of nodes) await node.stop()
+      }
+
+      for (const impl of isProfiled ? (['v2', 'v1'] as const) : []) {
         report.note(`CPU profile of the node with ${impl}, self time, excluding idle:`)
-        for (const line of topFunctionsBySelfTime(join(profileDirectory, impl), 25)) report.note(line)
+        for (const line of topFunctionsBySelfTime(profileOf(impl)!, 25)) report.note(line)
       }
     }
+    reportEffects(report, rounds)
+    report.note('Driver and server share the cores of this machine. A scan reads 100 keys.')
+    report.note('`control` compares two nodes with V1. A measurable ratio is further from 1 than its whole interval.')
+  } finally {
     rmSync(directory, { recursive: true, force: true })
   }
 }
 
-async function start(
-  directory: string,
-  { impl, config }: (typeof variants)[number],
-  profileDirectory: string | undefined,
-): Promise<Variant> {
-  const serverDirectory = join(directory, impl)
-  mkdirSync(serverDirectory)
-  const configPath = join(serverDirectory, 'node.toml')
-  writeFileSync(configPath, config)
-  const profile = profileDirectory === undefined ? {} : { profileDirectory: join(profileDirectory, impl) }
-  const server = await startStrata(serverDirectory, { configPath, ...profile })
+async function start(directory: string, impl: Variant, profileDirectory: string | undefined): Promise<Node> {
+  mkdirSync(directory)
+  const configPath = join(directory, 'node.toml')
+  writeFileSync(configPath, configs[impl])
+  const server = await startStrata(directory, { configPath, profileDirectory })
   return { ...server, impl, ...(impl === 'v2' && { apiVersion: 2 }) }
 }
 
-interface Settings {
-  readonly recordCount: number
-  readonly roundCount: number
-  readonly durationMs: number
+async function measure(driver: Driver, nodes: readonly Node[], settings: Settings, firstSeed: number): Promise<Round> {
+  const { recordCount, warmUpMs, sliceCount, sliceMs } = settings
+  const setup = { recordCount, valueBytes, callerCount: loadCallerCount, durationMs: warmUpMs, seed: firstSeed }
+  for (const node of nodes) await driver.drive(node, { ...setup, operation: 'load' })
+
+  const round = new Map<string, Record<Variant, number>>()
+  for (const operation of operations) {
+    for (const node of nodes) await driver.drive(node, { ...setup, operation })
+
+    for (const callerCount of callerCounts) {
+      const throughput = { v2: 0, v1: 0, control: 0 }
+      for (let turn = 0; turn < sliceCount; turn++) {
+        const slice = { ...setup, operation, callerCount, durationMs: sliceMs, seed: firstSeed + 1 + turn }
+        for (const node of rotateForRound(nodes, turn))
+          throughput[node.impl] += (await driver.drive(node, slice)).opsPerSecond / sliceCount
+      }
+      round.set(`${operation}/${callerCount}`, throughput)
+    }
+  }
+  return round
 }
 
-async function compare(
-  { report, seed }: BenchContext,
-  { recordCount, roundCount, durationMs }: Settings,
-  directory: string,
-  started: readonly Variant[],
-): Promise<void> {
-  const driver = await buildDriver(directory)
-  const common = { recordCount, valueBytes, durationMs }
-  for (const variant of started) {
-    await driver.drive(variant, { ...common, operation: 'load', callerCount: loadCallerCount, seed })
-  }
-  // Run gets and scans after the puts, so that most keys have several versions, as in a production store.
-  for (const { name, goal } of operations) {
-    const results = new Map<string, DriverResult[]>()
-    for (let round = 0; round < roundCount; round++) {
-      for (const callerCount of callerCounts) {
-        for (const variant of rotateForRound(started, round)) {
-          const result = await driver.drive(variant, { ...common, operation: name, callerCount, seed: seed + round })
-          const key = `${callerCount}/${variant.impl}`
-          results.set(key, [...(results.get(key) ?? []), result])
-        }
+/** Reports the cases `OPERATION/CALLERS` and `control/OPERATION/CALLERS`. The noise is estimated from all of them. */
+function reportEffects(report: Report, rounds: readonly Round[]): void {
+  const names = [...rounds[0]!.keys()]
+  const ratiosOf = (name: string, impl: Variant) => rounds.map((round) => round.get(name)![impl] / round.get(name)!.v1)
+  const effects = estimateEffects(names.flatMap((name) => [ratiosOf(name, 'v2'), ratiosOf(name, 'control')]))
+
+  for (const [index, name] of names.entries()) {
+    const [effect, control] = [effects[2 * index]!, effects[2 * index + 1]!]
+    const reportCase = (caseName: string, impl: Variant, { ratio, low, high }: typeof effect) => {
+      const common = { case: caseName, better: 'higher' } as const
+      for (const each of [impl, 'v1'] as const) {
+        const value = geometricMean(rounds.map((round) => round.get(name)![each]))
+        report.measure({ ...common, impl: each, value, unit: 'ops/s' })
       }
+      const measurable = isMeasurable({ ratio, low, high }, control)
+      report.ratio({ ...common, ratio, against: 'v1', uncertainty: { low, high, measurable } })
     }
-    for (const callerCount of callerCounts) {
-      const reportThroughput = (impl: VariantName): number => {
-        const all = results.get(`${callerCount}/${impl}`)!
-        const value = median(all.map(({ opsPerSecond }) => opsPerSecond))
-        const extraColumns = {
-          'p50 ms': median(all.map(({ p50Ms }) => p50Ms)).toFixed(2),
-          'p99 ms': median(all.map(({ p99Ms }) => p99Ms)).toFixed(2),
-          goal: impl === 'v2' ? `${goal}x` : '',
-        }
-        report.measure({ case: `${name}/${callerCount}`, impl, value, unit: 'ops/s', better: 'higher', extraColumns })
-        return value
-      }
-      const ratio = reportThroughput('v2') / reportThroughput('v1')
-      report.ratio({ case: `${name}/${callerCount}`, ratio, against: 'v1', better: 'higher' })
-    }
+    reportCase(name, 'v2', effect)
+    reportCase(`control/${name}`, 'control', control)
   }
 }

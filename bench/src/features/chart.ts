@@ -1,5 +1,5 @@
 import { scaleLog } from 'd3-scale'
-import type { Effect } from './effects.ts'
+import type { Effect } from '../effects.ts'
 import type { Variant } from './variants.ts'
 
 /** The results that the chart shows. */
