@@ -20,6 +20,7 @@ const panelTitles = {
   throughput: 'Throughput',
   cpu: 'CPU time',
   'bytes-written': 'Bytes written',
+  'device-bytes': 'Bytes on the device',
   p50: 'Median latency',
   p99: 'p99 latency',
 }
@@ -59,7 +60,9 @@ export function drawChart(jsonLines: string): string {
   const rowY = (row: number) => top + row * rowHeight + 22
   const labels = rows.map(([, label], row) => `<text x="15" y="${rowY(row)}">${label}</text>`)
 
-  const panels = Object.entries(panelTitles).flatMap(([metric, title], panel) => {
+  // Not every machine counts the bytes on the device.
+  const metrics = Object.entries(panelTitles).filter(([metric]) => find(run, 'all', metric))
+  const panels = metrics.flatMap(([metric, title], panel) => {
     const left = labelWidth + panel * panelWidth
     const scale = scaleLog([1 / 4, 4], [left + 8, left + panelWidth - 8]).clamp(true)
     const x = (ratio: number) => Math.round(scale(ratio))
@@ -90,7 +93,7 @@ export function drawChart(jsonLines: string): string {
   const subtitle = `Pessimistic transactions through client-go, on a simulated cloud disk and two shared cores. Commit ${run[0]!.commit}.`
   const legend =
     'Blue: better. Orange: worse. Gray and hollow: no measurable difference. Lines are 95% confidence intervals.'
-  const width = labelWidth + Object.keys(panelTitles).length * panelWidth + 10
+  const width = labelWidth + metrics.length * panelWidth + 10
   const height = bottom + 52
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="sans-serif" font-size="12" role="img">
 <title>${title}</title>
