@@ -34,8 +34,8 @@ const defaultStoreCount = 3
 /**
  * The size and SST write rate of a simulated small, slow disk. On a disk of this size, a store uses 4 MiB memtables.
  * Write stalls are triggered by the number of flushed memtables, not by their size, so stalls last as long as they
- * would with 32 MiB memtables at 12 MiB/s. Scaling down the memtables and the write rate lets nine stores (three per
- * variant) run concurrently without saturating the CPU.
+ * would with 32 MiB memtables at 12 MiB/s. Scaling down the memtables and the write rate lets three stores run on two
+ * cores without saturating them.
  */
 const diskBytes = MiB(256)
 const sstBytesPerSecond = MiB(1.5)
@@ -58,11 +58,6 @@ const chartRows = [
   { title: 'Rejected writes per second', series: 'rejected' },
 ] as const
 
-interface Variant {
-  readonly impl: VariantName
-  readonly cluster: StrataCluster
-}
-
 /** The result of one variant under one load. */
 interface VariantResult extends Timeline {
   readonly impl: VariantName
@@ -71,6 +66,8 @@ interface VariantResult extends Timeline {
   readonly memtables: readonly number[]
   readonly maxLevel0Files: number
   readonly writeStalls: number
+  /** How busy the machine's cores were, from 0 to 1. */
+  readonly cpuUtilization: number
 }
 
 interface Metric {
@@ -95,6 +92,8 @@ const metrics: readonly Metric[] = [
   // Writes rejected with ServerIsBusy.
   { name: 'refused', unit: 'writes', better: 'lower', getValue: ({ rejected }) => rejected },
   { name: 'failed', unit: 'writes', better: 'lower', getValue: ({ failed }) => failed },
+  // Near 1, the run shows a shortage of CPU time and not of disk bandwidth.
+  { name: 'cpu-utilization', unit: 'of all cores', better: 'lower', getValue: ({ cpuUtilization }) => cpuUtilization },
 ]
 
 /** Measures what clients see when they write more than compaction can keep up with. */
@@ -115,7 +114,7 @@ async function run(context: BenchContext): Promise<void> {
   const phaseSeconds = quick
     ? { fill: 1, sustained: 1, warmup: 1, load: 2 }
     : { fill: 90, sustained: 120, warmup: 60, load: 300 }
-  // Starting nine stores would dominate a quick run.
+  // Starting three stores per variant would dominate a quick run.
   const storeCount = quick ? 1 : defaultStoreCount
   report.begin({
     storeCount,
@@ -133,7 +132,6 @@ async function run(context: BenchContext): Promise<void> {
     return
   }
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-flow-'))
-  const running: Variant[] = []
   try {
     const slowDisk = await buildSlowDisk(directory)
     if (slowDisk === undefined) {
@@ -141,7 +139,13 @@ async function run(context: BenchContext): Promise<void> {
       return
     }
     const drive = await buildTimelineDriver(directory)
-    for (const { impl, config } of selectedVariants) {
+    const common = { recordCount, valueBytes, seed }
+    const fill = { ...common, writesPerSecond: 0, warmupSeconds: phaseSeconds.fill, seconds: phaseSeconds.sustained }
+    const results = new Map<string, VariantResult[]>(selectedLoads.map(({ name }) => [name, []]))
+    let sustainableRate: number | undefined
+    // One cluster runs at a time. Several would saturate two cores, and the CPU would limit them instead of the disk.
+    // The first one determines the sustainable rate. If `off` is selected, that is the rate without flow control.
+    for (const { impl, config } of selectedVariants.toReversed()) {
       const serverDirectory = join(directory, impl)
       mkdirSync(serverDirectory)
       const cluster = await startStrataCluster(serverDirectory, storeCount, {
@@ -149,62 +153,54 @@ async function run(context: BenchContext): Promise<void> {
         // With leader balancing off, there are no leader transfers, so every leader change is an election.
         config: `${shortTimeouts}[schedule]\nleader-schedule-limit = 0\n[storage.flow-control]\n${config}\n`,
       })
-      running.push({ impl, cluster })
+      try {
+        const filled = await drive(cluster.address, fill)
+        if (sustainableRate === undefined) {
+          // A short run may complete no writes, and the driver treats a rate of 0 as unthrottled.
+          sustainableRate = Math.max(1, writesPerSecond(filled))
+          report.measure({ case: 'sustainable-rate', impl, value: sustainableRate, unit: 'ops/s', better: 'higher' })
+        }
+        for (const { name, factor } of selectedLoads) {
+          if (!quick) await waitForIdle(cluster)
+          const result = await measure(impl, cluster, drive, {
+            ...common,
+            warmupSeconds: phaseSeconds.warmup,
+            seconds: phaseSeconds.load,
+            retries: factor === 0,
+            writesPerSecond: sustainableRate * factor,
+          })
+          results.get(name)!.unshift(result)
+        }
+      } finally {
+        // A graceful shutdown would flush all acknowledged writes to the slow disk.
+        await cluster.stop('SIGKILL')
+      }
     }
-    const common = { recordCount, valueBytes, seed }
-    const sustainableRate = await measureSustainableRate(running, drive, {
-      ...common,
-      writesPerSecond: 0,
-      warmupSeconds: phaseSeconds.fill,
-      seconds: phaseSeconds.sustained,
-    })
-    report.note(`Compaction sustains ${sustainableRate.toFixed(0)} writes per second.`)
     for (const { name, factor } of selectedLoads) {
-      if (!quick) await Promise.all(running.map(({ cluster }) => waitForIdle(cluster)))
-      const load = { ...common, warmupSeconds: phaseSeconds.warmup, seconds: phaseSeconds.load, retries: factor === 0 }
-      const cpuUtilization = startCpuUtilizationMeter()
-      const results = await Promise.all(
-        running.map((variant) => measure(variant, drive, { ...load, writesPerSecond: sustainableRate * factor })),
-      )
-      reportResults(context, name, results)
-      report.note(
-        `${name}: the cores of this machine were busy for ${(cpuUtilization() * 100).toFixed(0)} % of the time.`,
-      )
-      if (!quick && factor > 0 && running.length > 1) writeFileSync(chartFile, chartOf(name, results))
+      reportResults(context, name, results.get(name)!)
+      if (!quick && factor > 0 && selectedVariants.length > 1)
+        writeFileSync(chartFile, chartOf(name, results.get(name)!))
     }
-    report.note(
-      'All variants run concurrently, each on its own cluster. Latencies are measured from the scheduled start of a write.',
-    )
+    report.note('Latencies are measured from the scheduled start of a write.')
     report.note('qps-swing: standard deviation of the per-second write counts, divided by their mean.')
   } finally {
-    // A graceful shutdown would flush all acknowledged writes to the slow disk.
-    for (const { cluster } of running) await cluster.stop('SIGKILL')
     rmSync(directory, { recursive: true, force: true })
   }
 }
 
-/**
- * Fills the LSM trees of all variants. Returns the writes per second of the `off` variant, which only the engine's
- * write stalls throttle, or of the first variant if `off` is not selected.
- */
-async function measureSustainableRate(
-  running: readonly Variant[],
+async function measure(
+  impl: VariantName,
+  cluster: StrataCluster,
   drive: TimelineDriver,
   load: TimelineLoad,
-): Promise<number> {
-  const timelines = await Promise.all(running.map(({ cluster }) => drive(cluster.address, load)))
-  const baselineIndex = running.findIndex(({ impl }) => impl === 'off')
-  // A short run may complete no writes. Return at least 1, because the driver treats a rate of 0 as unthrottled.
-  return Math.max(1, writesPerSecond(timelines[Math.max(0, baselineIndex)]!))
-}
-
-async function measure({ impl, cluster }: Variant, drive: TimelineDriver, load: TimelineLoad): Promise<VariantResult> {
+): Promise<VariantResult> {
   const valuesOf = async (name: string, label?: string) =>
     (await Promise.all(cluster.stores.map((store) => store.metric(name, label)))).flat()
   const countStalls = async () =>
     (await valuesOf('stratakv_engine_write_stalls')).reduce((sum, count) => sum + count, 0)
   const stallsBefore = await countStalls()
   const samples: { readonly at: number; readonly memtables: number; readonly level0Files: number }[] = []
+  const cpuUtilization = startCpuUtilizationMeter()
   const timelinePromise = drive(cluster.address, load)
   const elections = await countLeaderChanges(cluster.address, timelinePromise, async () => {
     if (Date.now() < (samples.at(-1)?.at ?? 0) + 1000) return
@@ -222,6 +218,7 @@ async function measure({ impl, cluster }: Variant, drive: TimelineDriver, load: 
     ),
     maxLevel0Files: Math.max(0, ...samples.map(({ level0Files }) => level0Files)),
     writeStalls: (await countStalls()) - stallsBefore,
+    cpuUtilization: cpuUtilization(),
   }
 }
 
