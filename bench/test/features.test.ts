@@ -72,6 +72,32 @@ describe('the settings of a feature', () => {
   })
 })
 
-it("the README's chart shows the recorded run", () => {
-  expect(read('docs/features.svg')).toBe(drawChart(read('bench/results/features.jsonl')))
+describe("the README's chart", () => {
+  it('shows the recorded runs', () => {
+    expect(read('docs/features.svg')).toBe(drawChart(read('bench/results/features.jsonl')))
+  })
+
+  it('colors only a difference that the two newest runs both find', () => {
+    const run = (ratio: number, measurable: boolean) => [
+      { commit: 'abc' },
+      {
+        case: 'all/throughput/txn-lock/cloud',
+        ratio,
+        low: ratio * 0.9,
+        high: ratio * 1.1,
+        better: 'higher',
+        measurable,
+      },
+    ]
+    const labelColor = (...runs: object[][]) => {
+      const lines = runs.flat().map((line) => JSON.stringify(line))
+      return drawChart(lines.join('\n')).match(/fill="(#\w+)">\d\.\d\d[,<]/)![1]
+    }
+    const [better, worse, none] = [run(1.5, true), run(0.5, true), run(1.1, false)]
+    const gray = labelColor(none)
+
+    expect(new Set([gray, labelColor(better), labelColor(worse)]).size).toBe(3)
+    expect(labelColor(none, better, better)).toBe(labelColor(better))
+    expect([labelColor(none, better), labelColor(better, none), labelColor(worse, better)]).toEqual([gray, gray, gray])
+  })
 })

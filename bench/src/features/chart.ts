@@ -1,5 +1,5 @@
 import { scaleLog } from 'd3-scale'
-import type { Effect } from '../effects.ts'
+import { type Effect, geometricMean } from '../effects.ts'
 import type { Variant } from './variants.ts'
 
 /** The results that the chart shows. */
@@ -29,8 +29,10 @@ const colors = { better: '#1f6fd0', worse: '#d0731f', unmeasurable: '#888' }
 
 const labelWidth = 160
 const panelWidth = 140
-const rowHeight = 34
+const rowHeight = 42
 const top = 84
+/** The vertical distance between the marks of two runs. */
+const runSpacing = 9
 
 /** A line of a results file. */
 interface Line extends Partial<Effect> {
@@ -40,7 +42,10 @@ interface Line extends Partial<Effect> {
   readonly measurable?: boolean
 }
 
-/** Draws the ratios of the newest run in `jsonLines` that has the chart's workload, as an SVG document. */
+/**
+ * Draws the ratios of the two newest runs in `jsonLines` that have the chart's workload, as an SVG document. Among this
+ * many ratios, one run finds some measurable by chance. So a difference has a color only if every drawn run finds it.
+ */
 export function drawChart(jsonLines: string): string {
   const runs: Line[][] = []
   for (const line of jsonLines
@@ -52,16 +57,17 @@ export function drawChart(jsonLines: string): string {
   }
   const find = (run: readonly Line[], variant: string, metric: string) =>
     run.find((line) => line.case === `${variant}/${metric}/${workload}` && line.ratio !== undefined)
-  const run = runs.findLast((each) => find(each, 'all', 'throughput'))
-  if (run === undefined) throw new Error(`no run has the cases of all/${workload}`)
+  const drawn = runs.filter((run) => find(run, 'all', 'throughput')).slice(-2)
+  if (drawn.length === 0) throw new Error(`no run has the cases of all/${workload}`)
+  const hasCase = (variant: string, metric: string) => drawn.every((run) => find(run, variant, metric))
 
-  const rows = Object.entries(rowLabels).filter(([variant]) => find(run, variant, 'throughput'))
+  const rows = Object.entries(rowLabels).filter(([variant]) => hasCase(variant, 'throughput'))
   const bottom = top + rows.length * rowHeight
   const rowY = (row: number) => top + row * rowHeight + 22
   const labels = rows.map(([, label], row) => `<text x="15" y="${rowY(row)}">${label}</text>`)
 
   // Not every machine counts the bytes on the device.
-  const metrics = Object.entries(panelTitles).filter(([metric]) => find(run, 'all', metric))
+  const metrics = Object.entries(panelTitles).filter(([metric]) => hasCase('all', metric))
   const panels = metrics.flatMap(([metric, title], panel) => {
     const left = labelWidth + panel * panelWidth
     const scale = scaleLog([1 / 4, 4], [left + 8, left + panelWidth - 8]).clamp(true)
@@ -72,15 +78,8 @@ export function drawChart(jsonLines: string): string {
         `<text x="${x(ratio)}" y="${bottom + 16}" text-anchor="middle" fill="#555">${ratio}×</text>`,
     )
     const marks = rows.map(([variant], row) => {
-      const { ratio, low, high, better, measurable } = find(run, variant, metric) as Required<Line>
-      const isBetter = better === 'higher' ? ratio > 1 : ratio < 1
-      const color = measurable ? colors[isBetter ? 'better' : 'worse'] : colors.unmeasurable
-      const y = rowY(row)
-      return (
-        `<path d="M${x(low)} ${y}H${x(high)}" stroke="${color}" stroke-width="2"/>` +
-        `<circle cx="${x(ratio)}" cy="${y}" r="4" fill="${measurable ? color : '#fff'}" stroke="${color}"/>` +
-        `<text x="${x(ratio)}" y="${y - 8}" text-anchor="middle" fill="${color}">${ratio.toFixed(2)}</text>`
-      )
+      const results = drawn.map((run) => find(run, variant, metric) as Required<Line>)
+      return drawMarks(results, x, rowY(row))
     })
     return [
       `<text x="${x(1)}" y="${top - 10}" text-anchor="middle" font-weight="bold">${title}</text>`,
@@ -90,9 +89,10 @@ export function drawChart(jsonLines: string): string {
   })
 
   const title = 'Features of TiKV 6.1 on three stores: on, relative to off'
-  const subtitle = `Pessimistic transactions through client-go, on a simulated cloud disk and two shared cores. Commit ${run[0]!.commit}.`
+  const commits = drawn.map(([header]) => header!.commit).join(' and ')
+  const subtitle = `Pessimistic transactions through client-go, on a simulated cloud disk and two shared cores. One mark per run: ${commits}.`
   const legend =
-    'Blue: better. Orange: worse. Gray and hollow: no measurable difference. Lines are 95% confidence intervals.'
+    'Blue: better in every run. Orange: worse in every run. Gray: no measurable difference. A filled mark was measurable in its own run. Lines are 95% confidence intervals.'
   const width = labelWidth + metrics.length * panelWidth + 10
   const height = bottom + 52
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="sans-serif" font-size="12" role="img">
@@ -104,4 +104,27 @@ ${[...labels, ...panels].join('\n')}
 <text x="15" y="${height - 12}" fill="#555">${legend}</text>
 </svg>
 `
+}
+
+/** Draws the results of one case, the oldest on top, below their ratios. */
+function drawMarks(results: readonly Required<Line>[], x: (ratio: number) => number, firstY: number): string {
+  const verdicts = new Set(results.map(verdictOf))
+  const color = colors[verdicts.size === 1 ? verdictOf(results[0]!) : 'unmeasurable']
+  const marks = results.map(({ ratio, low, high, measurable }, index) => {
+    const y = firstY + index * runSpacing
+    return (
+      `<path d="M${x(low)} ${y}H${x(high)}" stroke="${color}" stroke-width="2"/>` +
+      `<circle cx="${x(ratio)}" cy="${y}" r="3.5" fill="${measurable ? color : '#fff'}" stroke="${color}"/>`
+    )
+  })
+
+  const ratios = results.map(({ ratio }) => ratio)
+  const label = ratios.map((ratio) => ratio.toFixed(2)).join(', ')
+  return `${marks.join('')}<text x="${x(geometricMean(ratios))}" y="${firstY - 8}" text-anchor="middle" fill="${color}">${label}</text>`
+}
+
+function verdictOf({ ratio, better, measurable }: Required<Line>): keyof typeof colors {
+  if (!measurable) return 'unmeasurable'
+  const isBetter = better === 'higher' ? ratio > 1 : ratio < 1
+  return isBetter ? 'better' : 'worse'
 }
