@@ -92,7 +92,7 @@ export function drawChart(jsonLines: string): string {
   const commits = drawn.map(([header]) => header!.commit).join(' and ')
   const subtitle = `Pessimistic transactions through client-go, on a simulated cloud disk and two shared cores. One mark per run: ${commits}.`
   const legend =
-    'Blue: better in every run. Orange: worse in every run. Gray: no measurable difference. A filled mark was measurable in its own run. Lines are 95% confidence intervals.'
+    'Filled: measurable in that run. Blue: better in every run. Orange: worse. Gray: no measurable difference. Lines: 95% confidence intervals.'
   const width = labelWidth + metrics.length * panelWidth + 10
   const height = bottom + 52
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="sans-serif" font-size="12" role="img">
