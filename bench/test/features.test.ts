@@ -77,6 +77,13 @@ describe("the README's chart", () => {
     expect(read('docs/features.svg')).toBe(drawChart(read('bench/results/features.jsonl')))
   })
 
+  it('keeps its rows after a run of only some features', () => {
+    const recorded = read('bench/results/features.jsonl')
+    const partial = [{ commit: 'abc' }, { case: 'all/throughput/txn-lock/cloud', ratio: 2, low: 1.9, high: 2.1 }]
+
+    expect(drawChart(recorded + partial.map((line) => JSON.stringify(line)).join('\n'))).toBe(drawChart(recorded))
+  })
+
   it('colors only a difference that the two newest runs both find', () => {
     const run = (ratio: number, measurable: boolean) => [
       { commit: 'abc' },

@@ -43,8 +43,9 @@ interface Line extends Partial<Effect> {
 }
 
 /**
- * Draws the ratios of the two newest runs in `jsonLines` that have the chart's workload, as an SVG document. Among this
- * many ratios, one run finds some measurable by chance. So a difference has a color only if every drawn run finds it.
+ * Draws the ratios of the two newest runs in `jsonLines` that have the most features of the chart's workload, as an SVG
+ * document. Among this many ratios, one run finds some measurable by chance. So a difference has a color only if every
+ * drawn run finds it.
  */
 export function drawChart(jsonLines: string): string {
   const runs: Line[][] = []
@@ -57,7 +58,11 @@ export function drawChart(jsonLines: string): string {
   }
   const find = (run: readonly Line[], variant: string, metric: string) =>
     run.find((line) => line.case === `${variant}/${metric}/${workload}` && line.ratio !== undefined)
-  const drawn = runs.filter((run) => find(run, 'all', 'throughput')).slice(-2)
+  const countRows = (run: readonly Line[]) =>
+    Object.keys(rowLabels).filter((row) => find(run, row, 'throughput')).length
+  const candidates = runs.filter((run) => find(run, 'all', 'throughput'))
+  const maxRowCount = Math.max(...candidates.map(countRows))
+  const drawn = candidates.filter((run) => countRows(run) === maxRowCount).slice(-2)
   if (drawn.length === 0) throw new Error(`no run has the cases of all/${workload}`)
   const hasCase = (variant: string, metric: string) => drawn.every((run) => find(run, variant, metric))
 
