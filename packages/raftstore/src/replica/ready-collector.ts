@@ -1,4 +1,4 @@
-import type { LogIndex, RegionId } from '@stratakv/core'
+import type { LogIndex, RegionId, Term } from '@stratakv/core'
 import type { AsyncReadyNode, HardState, Message, RaftRole } from '@stratakv/raft'
 import type { PeerMessage, PeerStatus } from '../peer-message.ts'
 import { encodePeerId, peerIdKey } from '../state-records.ts'
@@ -23,7 +23,7 @@ export interface ReadyContext extends SenderContext {
 export interface ReadyCollectorDeps {
   readonly reads: ReplicaReads
   readonly send: (message: PeerMessage) => void
-  /** Called when the replica's role or leader changes. */
+  /** Called when the replica's role, leader or term changes. */
   readonly onRoleChange: (role: RaftRole) => void
 }
 
@@ -36,6 +36,8 @@ export class ReadyCollector {
   readonly #deps: ReadyCollectorDeps
   readonly #unpersisted = new UnpersistedReadies()
   #applyingIndex: LogIndex
+  /** The term of the last Ready. */
+  #term: Term
   #isApplyingSnapshot = false
   #hasWrittenPeerId = false
   /** Leader only: upper bound on the index of any snapshot that may still be in flight. */
@@ -45,6 +47,7 @@ export class ReadyCollector {
   constructor(replica: ReadyContext, applied: LogIndex, deps: ReadyCollectorDeps) {
     this.#replica = replica
     this.#applyingIndex = applied
+    this.#term = replica.node.term
     this.#deps = deps
   }
 
@@ -83,7 +86,8 @@ export class ReadyCollector {
     // A snapshot sent by an earlier leader may still be in flight. Its index is unknown, so use the new leader's last
     // index as the upper bound.
     if (ready.softState?.role === 'leader') this.sentSnapshotIndex = log.lastIndex()
-    if (ready.softState !== undefined) onRoleChange(ready.softState.role)
+    if (ready.softState !== undefined || node.term !== this.#term) onRoleChange(node.role)
+    this.#term = node.term
     for (const { index, context } of ready.readStates) reads.onReadIndex(context, index)
     const { entries, committedEntries, snapshot, number } = ready
     if (snapshot !== undefined) {

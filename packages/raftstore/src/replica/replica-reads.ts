@@ -21,8 +21,8 @@ import type { ReplicaDeps, ReplicaOptions } from './replica-options.ts'
 // Linearizable reads without a log entry (Ongaro's dissertation, section 6.4). A read needs proof that there was no
 // newer leader when it arrived, and then waits until the engine has reached an index:
 //
-// - A lease read takes the lease as proof, and waits for the last acknowledged write. While followers serve reads, it
-//   waits for the commit index, because they may have exposed entries that the leader has not acknowledged.
+// - A lease read takes the lease as proof, and waits for the last acknowledged write. Once a follower has asked for a
+//   read index in this term, it waits for the commit index, because followers may expose unacknowledged entries.
 // - ReadIndex takes a round of heartbeats as proof, and waits for the commit index. The reads of one poll round share a
 //   request. A read never joins a request that was sent before it arrived.
 //
@@ -70,8 +70,11 @@ export class ReplicaReads {
   readonly #maxFollowerWaitMs: number
   readonly #pending: PendingReads
   #ticks = 0
-  /** The time until which followers may still be serving reads with a read index from this leader. */
-  #followersReadUntil: Instant = Number.NEGATIVE_INFINITY
+  /**
+   * The last term in which a follower asked this replica for a read index. No timeout can end its effect: a paused
+   * follower may serve its read at any later time, and a slow leader may take any time to apply what that read has seen.
+   */
+  #followerReadTerm: Term | undefined
 
   constructor(
     replica: ReadContext,
@@ -109,7 +112,7 @@ export class ReplicaReads {
     if (this.#lease.needsRenewal(now)) this.#requestLeaseRenewal()
     // A follower may have applied entries that this leader has not, and served reads from them. Later reads must not
     // see an older state.
-    const followerVisibleIndex = now < this.#followersReadUntil ? this.#replica.node.status.committed : 0
+    const followerVisibleIndex = this.#followerReadTerm === this.#replica.term ? this.#replica.node.status.committed : 0
     return this.#awaitApplied(Math.max(this.#proposer.ackedIndex, followerVisibleIndex))
   }
 
@@ -193,7 +196,10 @@ export class ReplicaReads {
 
   /** Issues one ReadIndex request for all reads since the last poll round. A follower forwards it to the leader. */
   flush(): void {
-    if (this.#pending.hasUnsentReads && this.#knowsLeader) this.#replica.node.readIndex(this.#pending.takeRequest())
+    if (!this.#pending.hasUnsentReads || !this.#knowsLeader) return
+    // The reads of a deposed leader are about to fail. The new leader would take them for follower reads.
+    const { leaderTerm, isLeader, node } = this.#replica
+    if (leaderTerm === undefined || isLeader) node.readIndex(this.#pending.takeRequest())
   }
 
   /**
@@ -216,10 +222,8 @@ export class ReplicaReads {
     })
     const entries = [{ ...entry!, data: encodeReadIndexResult({ id: request.id, rejected }) }]
 
+    this.#followerReadTerm = this.#replica.term
     const now = this.#deps.clock.now()
-    // Allow twice the follower's read timeout, because a follower checks for timeouts only on a tick and so may keep a
-    // read pending for longer.
-    this.#followersReadUntil = now + 2 * this.#maxFollowerWaitMs
     const canReadLocally = this.canReadLocally(now)
     if (!canReadLocally || this.#lease.needsRenewal(now)) this.#requestLeaseRenewal()
     if (!canReadLocally) return { ...message, entries }
@@ -250,8 +254,8 @@ export class ReplicaReads {
   }
 
   /**
-   * Must be called when the leader or the role changes. All pending reads are resent, because the new leader must know
-   * that followers are serving reads; see `#followersReadUntil`.
+   * Must be called when the leader, the role or the term changes. All pending reads are resent, because the leader of
+   * the new term must know that followers are serving reads; see `#followerReadTerm`.
    */
   onLeaderChange(): void {
     if (this.#pending.isEmpty) return

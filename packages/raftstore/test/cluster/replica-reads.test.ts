@@ -8,6 +8,7 @@ import {
   seededRandom,
 } from '@stratakv/core'
 import type { ReplicaReadGuard } from '@stratakv/core/internal'
+import { newMessage } from '@stratakv/raft/internal'
 import { afterEach, describe, expect, it } from 'vitest'
 import { baseTickMs, type ClusterStore, electionTicks, SimulatedCluster } from './simulated-cluster.ts'
 
@@ -95,6 +96,31 @@ describe('a follower read', () => {
     expect(leader().id).toBe(next!.id)
   })
 
+  it('is resent when the same leader is elected in a later term', async () => {
+    await start()
+    const [first, [reader, other]] = [leader(), followers()]
+    cluster.network.isLost = ({ message, to }) => message.type === 'append' && to.storeId === reader!.id
+    await write(2)
+    const value = valueAt(reader!)
+    await cluster.clock.advance(20)
+
+    // The reader has its read index, and never hears of the leader in between.
+    isolate(reader!)
+    for (const { id } of [other!, first]) {
+      await cluster.clock.settle(cluster.leaderOf(1)!.replica.transferLeader(100 + id), 5_000)
+      await cluster.clock.advance(baseTickMs)
+      expect(leader().id).toBe(id)
+    }
+    let requestCount = 0
+    cluster.network.isLost = ({ message }) => {
+      if (message.type === 'read-index') requestCount++
+      return false
+    }
+    cluster.network.heal()
+    expect(await cluster.clock.settle(value, electionMs)).toBe(2)
+    expect(requestCount).toBe(1)
+  })
+
   it('fails when no leader responds', async () => {
     await start()
     const [follower] = followers()
@@ -147,6 +173,71 @@ describe('a follower read', () => {
     expect(reader.store.replicas.get(2)!.merging).toBeUndefined()
     const at = { regionId: source.regionId, replicaRead: true }
     await expect(settled(reader, undefined, at)).rejects.toThrow(MergingModeError)
+  })
+})
+
+describe('a leader read while the disk of the leader hangs', () => {
+  const hangMs = 20 * electionMs
+  const onLeader = { regionId: 1 }
+
+  /** Commits a write through the followers alone. */
+  async function commitWithoutLeaderDisk(value: number): Promise<void> {
+    const { logDisk } = leader().engines
+    logDisk.latencyMs = hangMs
+    leader()
+      .kv.write(onLeader, [put(value)])
+      .catch(() => {})
+    await cluster.clock.advance(2 * baseTickMs)
+    logDisk.latencyMs = 1
+  }
+
+  /** Lets time pass. Reads keep the lease valid. */
+  async function keepReading(durationMs: number): Promise<void> {
+    const { reads } = cluster.leaderOf(1)!.replica
+    for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += baseTickMs) {
+      reads.waitReadable()?.catch(() => {})
+      await cluster.clock.advance(baseTickMs)
+    }
+    expect(reads.canReadLocally(cluster.clock.now())).toBe(true)
+  }
+
+  it.each([0, electionMs, 3 * electionMs])('sees what a follower has returned %i ms earlier', async (delayMs) => {
+    await start()
+    await commitWithoutLeaderDisk(2)
+    expect(await settled(followers()[0]!)).toBe(2)
+    await keepReading(delayMs)
+    expect(await settled(leader(), undefined, onLeader)).toBe(2)
+  })
+
+  it('does not wait for the disk if no follower has served a read in this term', async () => {
+    await start()
+    expect(await settled(followers()[0]!)).toBe(1)
+    for (const { id } of [followers()[0]!, leader()]) {
+      await cluster.clock.settle(cluster.leaderOf(1)!.replica.transferLeader(100 + id), 5_000)
+      await cluster.clock.advance(electionMs)
+    }
+    await commitWithoutLeaderDisk(2)
+    expect(await valueAt(leader(), undefined, onLeader)).toBe(1)
+  })
+
+  it('does not wait for the disk because the previous leader had a read when it was deposed', async () => {
+    await start()
+    const [previous, [next]] = [cluster.leaderOf(1)!.replica, followers()]
+    let requestCount = 0
+    cluster.network.isLost = ({ message }) => {
+      if (message.type === 'read-index') requestCount++
+      return false
+    }
+    // The read and the first message of the next leader arrive in the same poll round.
+    previous.reads.revokeLease(previous.term)
+    const outcome = previous.reads.waitReadable()!
+    const from = previous.peerTracker.byId(100 + next!.id)!
+    const message = newMessage('heartbeat', previous.meta.id, from.id, previous.term + 1)
+    const { epoch } = previous.region
+    previous.step({ regionId: 1, epoch, from, to: previous.meta, range: undefined, isTombstone: false, message })
+    await expect(cluster.clock.settle(outcome, baseTickMs)).rejects.toThrow(NotLeaderError)
+    await cluster.clock.advance(baseTickMs)
+    expect(requestCount).toBe(0)
   })
 })
 
