@@ -119,10 +119,10 @@ export class RaftKv implements Kv {
     if (context.staleReadTs !== undefined) return this.#staleSnapshot(context, context.staleReadTs)
     const replica = this.#validateRead(context)
     // After this store has failed, it can still serve reads of a region whose only voter is local, because no other
-    // store can become that region's leader. The exception is a region with acknowledged writes that have not reached
-    // the engine: a read would miss them until a restart replays them from the log.
+    // store can become that region's leader. The exception is a region with writes that were acknowledged, or read
+    // from a learner, but have not reached the engine: a read would miss them until a restart replays them.
     const isSoleLeader = () => replica.isLeader && isSoleVoter(replica.region, replica.meta)
-    if (this.#store.failure !== undefined && isSoleLeader() && !replica.reads.hasUnappliedAckedWrites)
+    if (this.#store.failure !== undefined && isSoleLeader() && !replica.reads.hasUnappliedVisibleWrites)
       return this.#takeSnapshot(replica)
     const readable = context.replicaRead ? replica.reads.waitReplicaReadable(read) : replica.reads.waitReadable()
     if (readable === undefined) return this.#takeSnapshot(replica)

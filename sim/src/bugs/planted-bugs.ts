@@ -161,7 +161,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'read-unapplied',
     summary: 'a read does not wait for writes that were acknowledged but are not yet applied',
     file: 'raftstore/src/replica/replica-reads.ts',
-    find: 'return this.#awaitApplied(Math.max(this.#proposer.ackedIndex, followerVisibleIndex))',
+    find: 'return this.#awaitApplied(this.#visibleIndex)',
     replacement: 'return undefined',
     seedOptions: { features: ['register'], only: true },
   },

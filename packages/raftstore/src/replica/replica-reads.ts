@@ -110,10 +110,7 @@ export class ReplicaReads {
     }
     // Renews the lease before it expires, so that later reads need not wait.
     if (this.#lease.needsRenewal(now)) this.#requestLeaseRenewal()
-    // A follower may have applied entries that this leader has not, and served reads from them. Later reads must not
-    // see an older state.
-    const followerVisibleIndex = this.#followerReadTerm === this.#replica.term ? this.#replica.node.status.committed : 0
-    return this.#awaitApplied(Math.max(this.#proposer.ackedIndex, followerVisibleIndex))
+    return this.#awaitApplied(this.#visibleIndex)
   }
 
   /**
@@ -144,9 +141,18 @@ export class ReplicaReads {
     return this.#replica.hasAppliedCurrentTerm && !this.#isMergeCommitted
   }
 
-  /** True if an acknowledged write has not reached the engine yet. */
-  get hasUnappliedAckedWrites(): boolean {
-    return this.#proposer.ackedIndex > this.#appliedIndex
+  /** True if a write that a client may know of has not reached the engine yet. */
+  get hasUnappliedVisibleWrites(): boolean {
+    return this.#visibleIndex > this.#appliedIndex
+  }
+
+  /**
+   * The last entry that a client may know of: its write was acknowledged, or a follower has applied it before this
+   * leader and served a read from it. Later reads must not see an older state.
+   */
+  get #visibleIndex(): LogIndex {
+    const { term, node } = this.#replica
+    return this.#followerReadTerm === term ? node.status.committed : this.#proposer.ackedIndex
   }
 
   /**

@@ -5,12 +5,14 @@ import {
   NotLeaderError,
   ReadIndexNotReadyError,
   type ReplicaRead,
+  StoreStoppedError,
   seededRandom,
 } from '@stratakv/core'
 import type { ReplicaReadGuard } from '@stratakv/core/internal'
 import { newMessage } from '@stratakv/raft/internal'
 import { afterEach, describe, expect, it } from 'vitest'
-import { baseTickMs, type ClusterStore, electionTicks, SimulatedCluster } from './simulated-cluster.ts'
+import { learner, Scenario } from './scenario.ts'
+import { baseTickMs, type ClusterStore, electionTicks, reserveBytes, SimulatedCluster } from './simulated-cluster.ts'
 
 const electionMs = 2 * electionTicks * baseTickMs
 const context: KvContext = { regionId: 1, replicaRead: true }
@@ -209,7 +211,7 @@ describe('a leader read while the disk of the leader hangs', () => {
     expect(await settled(leader(), undefined, onLeader)).toBe(2)
   })
 
-  it('does not wait for the disk if no follower has served a read in this term', async () => {
+  it('does not wait for the disk if no follower has asked for a read index in this term', async () => {
     await start()
     expect(await settled(followers()[0]!)).toBe(1)
     for (const { id } of [followers()[0]!, leader()]) {
@@ -239,6 +241,30 @@ describe('a leader read while the disk of the leader hangs', () => {
     await cluster.clock.advance(baseTickMs)
     expect(requestCount).toBe(0)
   })
+})
+
+it('a failed store that is the only voter rejects reads if a learner has returned a newer value', async () => {
+  const scenario = await Scenario.start({ voterCount: 1 })
+  cluster = scenario.cluster
+  await scenario.add(learner(104))
+  await write(1)
+  await scenario.run()
+
+  // With little free space, a write is acknowledged only when it is in the engine.
+  const voter = leader()
+  voter.diskSpace.report(100 * reserveBytes)
+  let failWrite = () => {}
+  voter.engines.engine.write = () =>
+    new Promise((_, reject) => {
+      failWrite = () => reject(new Error('EIO'))
+    })
+  voter.kv.write({ regionId: 1 }, [put(2)]).catch(() => {})
+  await cluster.clock.advance(baseTickMs)
+  expect(await settled(scenario.on(4))).toBe(2)
+
+  failWrite()
+  await scenario.until(() => voter.store.failure)
+  await expect(valueAt(voter, undefined, { regionId: 1 })).rejects.toThrow(StoreStoppedError)
 })
 
 describe('a transactional follower read', () => {
