@@ -122,7 +122,7 @@ await report(
 )
 
 let startTs = baseTs + 2000n
-const concurrencyControl = { maxTs: () => 0n, updateMaxTs() {}, setMemoryLock() {} }
+const concurrencyControl = { updateMaxTs() {}, setMemoryLock() {} }
 const properties = {
   primary: new Uint8Array(20),
   lockTtlMs: 3000,
@@ -130,7 +130,7 @@ const properties = {
   minCommitTs: 0n,
   mode: { type: 'optimistic', skipsConstraintCheck: false },
   assertionLevel: 'off',
-  commitKind: { type: 'two-phase' },
+  commitKind: 'two-phase',
 } as const
 const txnCount = Math.ceil(30_000 * scale)
 await report('prewrite and commit of one key', txnCount, async () => {

@@ -148,27 +148,6 @@ export class CommitTsExpiredError extends MvccError {
   }
 }
 
-/**
- * The calculated commit timestamp is above the client's limit. Clients never see this error: the prewrite falls back to
- * two-phase commit.
- */
-export class CommitTsTooLargeError extends MvccError {
-  readonly code = 'MVCC_COMMIT_TS_TOO_LARGE'
-  readonly variant = 'CommitTsTooLarge'
-  readonly startTs: Timestamp
-  readonly minCommitTs: Timestamp
-  readonly maxCommitTs: Timestamp
-
-  constructor(startTs: Timestamp, minCommitTs: Timestamp, maxCommitTs: Timestamp) {
-    super(
-      `CommitTsTooLarge { start_ts: TimeStamp(${startTs}), min_commit_ts: TimeStamp(${minCommitTs}), max_commit_ts: TimeStamp(${maxCommitTs}) }`,
-    )
-    this.startTs = startTs
-    this.minCommitTs = minCommitTs
-    this.maxCommitTs = maxCommitTs
-  }
-}
-
 /** Whether the client expects the key to exist before the mutation; `none`: no assertion. */
 export type MutationAssertion = 'none' | 'exist' | 'not-exist'
 

@@ -60,7 +60,6 @@ export {
   AlreadyExistError,
   AssertionFailedError,
   CommitTsExpiredError,
-  CommitTsTooLargeError,
   CommittedError,
   DefaultNotFoundError,
   InvalidTxnRequestError,

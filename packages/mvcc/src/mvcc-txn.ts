@@ -3,10 +3,7 @@ import { appendTs } from './key.ts'
 import { encodeLock, type Lock } from './lock-record.ts'
 import { createWrite, encodeWrite, type Write, writeKindOf } from './write-record.ts'
 
-/**
- * A lock of a one-phase commit that is not written yet. It becomes a commit record if the whole request can
- * be committed in one phase, and an ordinary lock otherwise.
- */
+/** A lock of an async or one-phase commit that is not written yet, because its commit timestamp is not known. */
 interface DeferredLock {
   readonly key: Uint8Array
   readonly lock: Lock
@@ -47,6 +44,10 @@ export class MvccTxn {
     return this.pending.length === 0
   }
 
+  get hasDeferredLocks(): boolean {
+    return this.deferred.length > 0
+  }
+
   putLock(key: Uint8Array, lock: Lock): void {
     this.put('lock', key, encodeLock(lock))
   }
@@ -71,7 +72,7 @@ export class MvccTxn {
     this.delete('default', appendTs(key, startTs))
   }
 
-  /** Defers a lock until {@link commitDeferred} or {@link putDeferredLocks} is called. */
+  /** Defers a lock until {@link commitDeferred}, {@link putAsyncCommitLocks} or {@link putDeferredLocks} is called. */
   deferLock(key: Uint8Array, lock: Lock, replacesPessimistic: boolean, lastChangeTs?: Timestamp): void {
     this.deferred.push({ key, lock, replacesPessimistic, lastChangeTs })
   }
@@ -89,9 +90,15 @@ export class MvccTxn {
     this.deferred = []
   }
 
+  /** Completes the prewrite of an async commit. `minCommitTs` must be above the `closedTs` of the deferred locks. */
+  putAsyncCommitLocks(minCommitTs: Timestamp): void {
+    for (const { key, lock } of this.deferred) this.putLock(key, { ...lock, minCommitTs, closedTs: 0n })
+    this.deferred = []
+  }
+
   /**
-   * Falls back from one-phase commit: the deferred locks become ordinary locks, which the client commits in a second
-   * phase.
+   * Falls back from async or one-phase commit: the deferred locks become ordinary locks, which the client commits in a
+   * second phase.
    */
   putDeferredLocks(): void {
     for (const { key, lock } of this.deferred) this.putLock(key, { ...lock, useAsyncCommit: false, secondaries: [] })

@@ -19,7 +19,7 @@ const commitLock = {
   },
   'one-phase': (store: PercolatorStore, startTs: bigint) =>
     store.act(startTs, function* (reader, txn) {
-      const properties = prewriteProperties(startTs, { commitKind: { type: 'one-phase', maxCommitTs: 0n } })
+      const properties = prewriteProperties(startTs, { commitKind: 'one-phase' })
       txn.commitDeferred(
         yield* prewriteKey(reader, txn, properties, store.timestamps, keyMutation(lockedKey), undefined),
       )

@@ -2,18 +2,15 @@ import { describe, expect, it } from 'vitest'
 import {
   AlreadyExistError,
   AssertionFailedError,
-  CommitTsTooLargeError,
   createRollback,
   createWrite,
   InvalidTxnRequestError,
   KeyIsLockedError,
   LockTypeNotMatchError,
-  MvccTxn,
   MvccWriteConflictError,
   PessimisticLockNotFoundError,
   type PrewriteMode,
   prewriteKey,
-  withReader,
 } from '../src/index.ts'
 import {
   bytes,
@@ -283,14 +280,14 @@ describe('assertions', () => {
 })
 
 describe('a calculated commit timestamp', () => {
-  const asynchronous = { commitKind: { type: 'async', maxCommitTs: 0n } as const }
+  const asynchronous = { commitKind: 'async' } as const
 
   it('is above every read and the start timestamp, and the lock is visible to readers', async () => {
     const store = new PercolatorStore()
     store.maxTs = 20n
     expect(await store.prewrite(5n, { name: 'a' }, asynchronous, [bytes('b')])).toBe(21n)
     expect(store.lock('a')).toMatchObject({ minCommitTs: 21n, useAsyncCommit: true, secondaries: [bytes('b')] })
-    expect(store.guarded).toEqual([{ key: key('a'), lock: store.lock('a') }])
+    expect(store.guarded).toEqual([{ key: key('a'), lock: { ...store.lock('a'), minCommitTs: 6n } }])
     store.maxTs = 0n
     expect(await store.prewrite(5n, { name: 'b' }, asynchronous, [])).toBe(6n)
     expect(await store.prewrite(5n, { name: 'c' }, { ...asynchronous, ...pessimistic(30n) }, [])).toBe(31n)
@@ -303,7 +300,7 @@ describe('a calculated commit timestamp', () => {
     const check = { name: 'a', kind: 'check-not-exists' } as const
     expect(await store.prewrite(5n, check, asynchronous, [])).toBe(6n)
     expect(await store.prewrite(5n, check, { ...asynchronous, minCommitTs: 9n }, [])).toBe(9n)
-    expect(await store.prewrite(5n, check, { commitKind: { type: 'one-phase', maxCommitTs: 0n } })).toBe(6n)
+    expect(await store.prewrite(5n, check, { commitKind: 'one-phase' })).toBe(6n)
     expect(await store.prewrite(5n, check)).toBe(0n)
     expect([store.lock('a'), store.guarded]).toEqual([undefined, []])
   })
@@ -315,32 +312,21 @@ describe('a calculated commit timestamp', () => {
     expect(await store.prewrite(5n, { name: 'a' }, asynchronous, [])).toBe(6n)
   })
 
-  it('beyond the limit leaves an ordinary lock behind', async () => {
+  it('leaves an ordinary lock after a fallback to two-phase commit', async () => {
     const store = new PercolatorStore()
-    store.maxTs = 20n
-    const txn = new MvccTxn(5n)
-    const attempt = () =>
-      withReader(store.engine, undefined, (reader) =>
-        prewriteKey(
-          reader,
-          txn,
-          prewriteProperties(5n, { commitKind: { type: 'async', maxCommitTs: 20n } }),
-          store.timestamps,
-          keyMutation({ name: 'a' }),
-          [bytes('b')],
-        ),
-      )
-    expect(attempt).toThrow(CommitTsTooLargeError)
-    await store.engine.write(txn.changes, { sync: false })
+    await store.act(5n, function* (reader, txn) {
+      const properties = prewriteProperties(5n, asynchronous)
+      yield* prewriteKey(reader, txn, properties, store.timestamps, keyMutation({ name: 'a' }), [bytes('b')])
+      txn.putDeferredLocks()
+    })
     expect(store.lock('a')).toMatchObject({ useAsyncCommit: false, secondaries: [], minCommitTs: 0n })
-    expect(store.guarded).toEqual([])
   })
 
   it('in one phase turns locks into commit records, or into ordinary locks', async () => {
     for (const ending of ['commit', 'fall back'] as const) {
       const store = new PercolatorStore()
       await store.placeLock('b', { startTs: 5n, kind: 'pessimistic', forUpdateTs: 6n })
-      const properties = { commitKind: { type: 'one-phase', maxCommitTs: 0n } as const, ...pessimistic(6n) }
+      const properties = { commitKind: 'one-phase' as const, ...pessimistic(6n) }
       await store.act(5n, function* (reader, txn) {
         const mutations = [
           { name: 'a', value: bytes('v') },
@@ -366,7 +352,7 @@ describe('a calculated commit timestamp', () => {
         expect(await store.history('b')).toEqual(['D@7<5'])
         expect([store.lock('a'), store.lock('b')]).toEqual([undefined, undefined])
       } else {
-        expect(store.lock('a')).toMatchObject({ kind: 'put', useAsyncCommit: false, minCommitTs: 7n })
+        expect(store.lock('a')).toMatchObject({ kind: 'put', useAsyncCommit: false, minCommitTs: 0n })
         expect(store.lock('b')).toMatchObject({ kind: 'delete', useAsyncCommit: false })
       }
     }

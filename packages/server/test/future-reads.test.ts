@@ -1,11 +1,26 @@
-import { composeTimestamp, emptyBytes, type Timestamp, WriteOutcomeUnknownError } from '@stratakv/core'
+import { composeTimestamp, emptyBytes, MaxTimestampNotSyncedError, type Timestamp } from '@stratakv/core'
+import { MvccWriteConflictError } from '@stratakv/mvcc'
 import { internalsOf } from '@stratakv/server/internal'
-import { checkTxnStatusCommand, commitCommand, type PrewriteRequest, prewriteCommand } from '@stratakv/storage'
+import {
+  batchRollbackCommand,
+  checkSecondaryLocksCommand,
+  checkTxnStatusCommand,
+  cleanupCommand,
+  commitCommand,
+  type PessimisticLockRequest,
+  type PrewriteRequest,
+  prewriteCommand,
+  type WriteCommand,
+} from '@stratakv/storage'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { simulatedNode } from './support/simulated-node.ts'
 
+// These tests check the rule that storage/src/timestamp-guard.ts states.
+
 const key = Uint8Array.of(1)
+const otherKey = Uint8Array.of(2)
 const hourMs = 3_600_000
+const fastCommitModes = [{ tryOnePhase: true }, { asyncCommitSecondaries: [] }]
 
 let world: Awaited<ReturnType<typeof simulatedNode>>
 beforeEach(async () => {
@@ -13,60 +28,92 @@ beforeEach(async () => {
 })
 afterEach(() => world[Symbol.asyncDispose]())
 
+const storage = () => internalsOf(world.node.store).storage
+const execute = <R>(command: WriteCommand<R>) => world.settle(storage().execute(command))
 const now = () => world.settle(world.pd.timestamps(1))
 const ahead = async (ms: number) => (await now()) + composeTimestamp(ms, 0)
-const get = (version: Timestamp) => internalsOf(world.node.store).storage.get({ context: world.context, key, version })
+const get = (version: Timestamp) => storage().get({ context: world.context, key, version })
 
-function prewrite(startTs: Timestamp, fields: Partial<PrewriteRequest> = { tryOnePhase: true }) {
-  const { node, context, settle } = world
+function prewriteOf(startTs: Timestamp, fields: Partial<PrewriteRequest> = { tryOnePhase: true }) {
   const mutations = [{ kind: 'put' as const, key, value: key }]
-  const request = { context, mutations, primary: key, startTs, lockTtlMs: 3000, ...fields }
-  return settle(internalsOf(node.store).storage.execute(prewriteCommand(request)))
+  return prewriteCommand({ context: world.context, mutations, primary: key, startTs, lockTtlMs: 3000, ...fields })
 }
+
+const prewrite = (...args: Parameters<typeof prewriteOf>) => execute(prewriteOf(...args))
 
 function commit(startTs: Timestamp, commitTs: Timestamp) {
-  const { node, context, settle } = world
-  return settle(internalsOf(node.store).storage.execute(commitCommand({ context, keys: [key], startTs, commitTs })))
+  return execute(commitCommand({ context: world.context, keys: [key], startTs, commitTs }))
 }
 
+function lock(startTs: Timestamp, fields: Partial<PessimisticLockRequest> = {}) {
+  const request = { context: world.context, keys: [{ key }], primary: key, lockTtlMs: 3000 }
+  return world.settle(storage().lockKeys({ ...request, startTs, forUpdateTs: startTs, ...fields }))
+}
+
+function checkStatus(primary: Uint8Array, lockTs: Timestamp, callerStartTs: Timestamp, currentTs: Timestamp) {
+  const flags = { rollbackIfNotExist: true, forceSyncCommit: false, resolvingPessimisticLock: false }
+  return execute(checkTxnStatusCommand({ context: world.context, primary, lockTs, callerStartTs, currentTs, ...flags }))
+}
+
+/** Every request that raises `max_ts`. The write commands do so even if they then fail. */
 const readers: Record<string, (version: Timestamp) => unknown> = {
   get,
   'lock scan': (maxVersion) =>
-    internalsOf(world.node.store).storage.scanLock({
-      context: world.context,
-      maxVersion,
-      startKey: key,
-      endKey: emptyBytes,
-      limit: 1,
-    }),
-  'replica read': (readTs) => internalsOf(world.node.store).storage.replicaReadGuard.check({ readTs, ranges: [] }),
+    storage().scanLock({ context: world.context, maxVersion, startKey: key, endKey: emptyBytes, limit: 1 }),
+  'replica read': (readTs) => storage().replicaReadGuard.check({ readTs, ranges: [] }),
+  'status check': (ts) => checkStatus(otherKey, 1n, ts, ts),
+  'check of secondaries': (startTs) =>
+    execute(checkSecondaryLocksCommand({ context: world.context, keys: [otherKey], startTs })).catch(() => {}),
+  cleanup: (startTs) =>
+    execute(cleanupCommand({ context: world.context, key: otherKey, startTs, currentTs: 0n })).catch(() => {}),
+  'locking read': (ts) => lock(ts, { keys: [{ key: otherKey }], primary: otherKey, returns: 'value' }).catch(() => {}),
+  insert: (ts) => prewrite(ts, { mutations: [{ kind: 'insert', key: otherKey }], primary: otherKey }).catch(() => {}),
 }
 
-describe.each(Object.entries(readers))('a %s in the future', (_, read) => {
-  describe.each([{ tryOnePhase: true }, { asyncCommitSecondaries: [] }])('and a prewrite with %j', (commitMode) => {
-    it.each([1, 400, hourMs])(
-      'a read with a future timestamp does not make a later async or one-phase commit invisible: %i ms ahead',
-      async (aheadMs) => {
-        world.link.responseDelayMs = 5
-        const startTs = await now()
-        await read(await ahead(aheadMs))
-        const { onePhaseCommitTs, minCommitTs } = await prewrite(startTs, commitMode)
-        if (onePhaseCommitTs === 0n) await commit(startTs, minCommitTs || (await now()))
-        expect(await get(await now())).toEqual(key)
-      },
-    )
+describe.each(Object.entries(readers))('after a %s in the future', (_, read) => {
+  describe.each(fastCommitModes)('a prewrite with %j', (commitMode) => {
+    it.each([1, 400, hourMs])('gets a commit timestamp that the next snapshot sees: %i ms ahead', async (aheadMs) => {
+      const startTs = await now()
+      await read(await ahead(aheadMs))
+      const { onePhaseCommitTs, minCommitTs } = await prewrite(startTs, commitMode)
+
+      const commitTs = onePhaseCommitTs || minCommitTs
+      expect(commitTs).toBeGreaterThan(startTs)
+      expect(commitTs).toBeLessThanOrEqual(await now())
+    })
   })
 })
 
-it('commits in one phase again when PD has responded, above the reads that arrived meanwhile', async () => {
-  world.link.responseDelayMs = 5
+it('commits above a valid read that a read in the future has hidden', async () => {
   const startTs = await now()
   await get(await ahead(hourMs))
   const readTs = await world.pd.timestamps(10)
   await get(readTs)
-  await world.clock.advance(5)
   expect((await prewrite(startTs)).onePhaseCommitTs).toBeGreaterThan(readTs)
-  expect(await get(await now())).toEqual(key)
+})
+
+it('keeps a read repeatable that arrives while a prewrite waits for PD', async () => {
+  world.link.responseDelayMs = 50
+  const startTs = await now()
+  await get(await ahead(hourMs))
+  const prewritten = storage().execute(prewriteOf(startTs))
+  await world.clock.advance(10)
+
+  // PD has served the store's request, so this timestamp is above the commit timestamp.
+  const readTs = await world.pd.timestamps(10)
+  const value = await world.settle(Promise.resolve(get(readTs)))
+  expect((await prewritten).onePhaseCommitTs).toBeLessThanOrEqual(readTs)
+  expect(value).toEqual(key)
+})
+
+it('does not rely on a response that PD sent before a read', async () => {
+  world.link.responseDelayMs = 50
+  const startTs = await now()
+  void storage().concurrency.timestamps.fetchIssued()
+  await world.clock.advance(10)
+  const readTs = await world.pd.timestamps(10)
+  await get(readTs)
+  expect((await prewrite(startTs)).onePhaseCommitTs).toBeGreaterThan(readTs)
 })
 
 it.each([hourMs, -hourMs])(
@@ -83,68 +130,115 @@ it.each([hourMs, -hourMs])(
   },
 )
 
-it('serves reads and falls back to two phases while the store cannot reach PD', async () => {
-  world.link.isDown = true
-  await world.clock.advance(30_000)
-  const startTs = await now()
-  expect(await get(await now())).toBeUndefined()
-  expect(await prewrite(startTs)).toEqual({ locked: [], minCommitTs: 0n, onePhaseCommitTs: 0n })
+describe('a reader that meets a lock', () => {
+  it('pushes its commit past a timestamp from PD', async () => {
+    const lockTs = await now()
+    await prewrite(lockTs, { minCommitTs: lockTs + 1n })
+    expect(await checkStatus(key, lockTs, await now(), await now())).toMatchObject({ minCommitTs: 'pushed' })
+    await commit(lockTs, await now())
+  })
+
+  it.each([1, 400, hourMs])('does not push its commit %i ms into the future', async (aheadMs) => {
+    const lockTs = await now()
+    await prewrite(lockTs, { minCommitTs: lockTs + 1n })
+    expect(await checkStatus(key, lockTs, await ahead(aheadMs), await now())).toMatchObject({
+      minCommitTs: 'unchanged',
+    })
+    await commit(lockTs, await now())
+  })
+
+  it('does not push its commit to a current_ts in the future', async () => {
+    const lockTs = await now()
+    await prewrite(lockTs, { minCommitTs: lockTs + 1n })
+    expect(await checkStatus(key, lockTs, await now(), await ahead(400))).toMatchObject({ minCommitTs: 'unchanged' })
+    await commit(lockTs, await now())
+  })
 })
 
-it('does not acknowledge a commit timestamp that PD cannot confirm', async () => {
-  world.link.isDown = true
-  await get(await ahead(100))
-  await expect(prewrite(await now())).rejects.toThrow(WriteOutcomeUnknownError)
+describe.each<[string, (ts: Timestamp) => Promise<unknown>]>([
+  ['commit', (ts) => prewrite(ts)],
+  ['rollback', (startTs) => execute(batchRollbackCommand({ context: world.context, keys: [key], startTs }))],
+])("another client's %s in the future", (_, write) => {
+  it('is a conflict for a fair lock until PD has reached it', async () => {
+    const startTs = await now()
+    await write(await ahead(100))
+    await expect(lock(startTs, { allowsConflict: true })).rejects.toThrow(MvccWriteConflictError)
+
+    await world.clock.advance(200)
+    const [locked] = await lock(startTs, { allowsConflict: true })
+    expect(locked?.conflictTs).toBeLessThan(await now())
+  })
+
+  it.each([{}, ...fastCommitModes])('delays a prewrite with %j that checks for no conflicts', async (commitMode) => {
+    const startTs = await now()
+    const fields = { forUpdateTs: startTs, ...commitMode }
+    await write(await ahead(100))
+    await expect(prewrite(startTs, fields)).rejects.toThrow(MaxTimestampNotSyncedError)
+
+    await world.clock.advance(200)
+    const { onePhaseCommitTs, minCommitTs } = await prewrite(startTs, fields)
+    if (onePhaseCommitTs === 0n) await commit(startTs, minCommitTs || (await now()))
+    expect(await get(await now())).toEqual(key)
+  })
 })
 
-it('can commit a secondary that was locked above a future read before its request fell back to two phases', async () => {
+describe('a store that cannot reach PD', () => {
+  beforeEach(async () => {
+    world.link.isDown = true
+    await world.clock.advance(30_000)
+  })
+
+  it('serves reads and two-phase commits', async () => {
+    const startTs = await now()
+    expect(await get(await now())).toBeUndefined()
+    await prewrite(startTs, {})
+    await commit(startTs, await now())
+    expect(await get(await now())).toEqual(key)
+  })
+
+  it.each(fastCommitModes)('accepts a prewrite with %j that no read has passed', async (commitMode) => {
+    const startTs = await now()
+    const { onePhaseCommitTs, minCommitTs } = await prewrite(startTs, commitMode)
+    expect(onePhaseCommitTs || minCommitTs).toBe(startTs + 1n)
+  })
+
+  it.each(fastCommitModes)('rejects any other prewrite with %j, instead of falling back', async (commitMode) => {
+    const startTs = await now()
+    await get(await now())
+    await expect(prewrite(startTs, commitMode)).rejects.toThrow(MaxTimestampNotSyncedError)
+    expect(await get(await now())).toBeUndefined()
+
+    world.link.isDown = false
+    await world.clock.advance(1000)
+    const { onePhaseCommitTs, minCommitTs } = await prewrite(startTs, commitMode)
+    expect(onePhaseCommitTs || minCommitTs).toBeGreaterThan(startTs)
+  })
+
+  it('repeats its response to a duplicate prewrite', async () => {
+    const startTs = await now()
+    const response = await prewrite(startTs, { asyncCommitSecondaries: [] })
+    await storage().get({ context: world.context, key: otherKey, version: await now() })
+    expect(await prewrite(startTs, { asyncCommitSecondaries: [] })).toEqual(response)
+  })
+})
+
+it('can commit a secondary whose request fell back to two phases after a read in the future', async () => {
   const startTs = await now()
   const primary = Uint8Array.of(0)
-  const mutations = [key, Uint8Array.of(2)].map((key) => ({ kind: 'put' as const, key, value: key }))
+  const mutations = [key, otherKey].map((key) => ({ kind: 'put' as const, key, value: key }))
   // An earlier attempt has left an ordinary lock on the second key.
   await prewrite(startTs, { primary, mutations: mutations.slice(1) })
-  world.link.responseDelayMs = 5
   await get(await ahead(400))
   expect((await prewrite(startTs, { primary, mutations, asyncCommitSecondaries: [] })).minCommitTs).toBe(0n)
   await commit(startTs, await now())
   expect(await get(await now())).toEqual(key)
 })
 
-it('does not push the commit of a locked transaction into the future', async () => {
-  const { node, context, settle } = world
-  const lockTs = await now()
-  await prewrite(lockTs, { minCommitTs: lockTs + 1n })
-  const flags = { rollbackIfNotExist: false, forceSyncCommit: false, resolvingPessimisticLock: false }
-  const check = async (callerStartTs: Timestamp) => {
-    const request = { context, primary: key, lockTs, callerStartTs, currentTs: await now(), ...flags }
-    return settle(internalsOf(node.store).storage.execute(checkTxnStatusCommand(request)))
-  }
-  await world.clock.advance(900)
-  expect(await check(await now())).toMatchObject({ minCommitTs: 'pushed' })
-  expect(await check(await ahead(hourMs))).toMatchObject({ minCommitTs: 'unchanged' })
-  await commit(lockTs, await now())
-})
-
-it('sends PD a few requests a second, however many reads there are', async () => {
+it('asks PD for no timestamp on behalf of reads', async () => {
   world.link.requestCount = 0
   for (let count = 0; count < 200; count++) {
-    await get(await now())
+    await get(await ahead(count % 2 === 0 ? 0 : hourMs))
     await world.clock.advance(5)
   }
-  expect(world.link.requestCount).toBeLessThanOrEqual(5)
-})
-
-it('writes no lock above a future read when a one-phase commit falls back, because a retry would not wait for PD', async () => {
-  const startTs = await now()
-  const primary = Uint8Array.of(0)
-  const mutations = [key, Uint8Array.of(2)].map((key) => ({ kind: 'put' as const, key, value: key }))
-  await prewrite(startTs, { primary, mutations: mutations.slice(1) })
-  world.link.responseDelayMs = 5
-  await get(await ahead(400))
-  const request = { context: world.context, mutations, primary, startTs, lockTtlMs: 3000, tryOnePhase: true }
-  const lostResponse = internalsOf(world.node.store).storage.execute(prewriteCommand(request))
-  await prewrite(startTs, { primary })
-  await commit(startTs, await now())
-  expect(await get(await now())).toEqual(key)
-  await world.settle(lostResponse)
+  expect(world.link.requestCount).toBe(0)
 })

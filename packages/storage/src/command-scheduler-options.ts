@@ -12,7 +12,7 @@ import type { CommandEnv } from './command.ts'
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 import type { SlowWriteLog } from './slow-writes.ts'
 
-export interface CommandSchedulerDeps extends Pick<CommandEnv, 'checkSafePoint' | 'rawKeys'> {
+export interface CommandSchedulerDeps extends Pick<CommandEnv, 'checkSafePoint' | 'onPdUnreachable' | 'rawKeys'> {
   readonly kv: Kv
   readonly admission: WriteAdmission
   /** Asked before `admission`. Rejects a write that its region cannot replicate in time. Default: admits all. */

@@ -182,11 +182,12 @@ export class CommandScheduler {
     this.#deps = deps
     this.#options = options
     this.#waiterManager = deps.waiterManager ?? noopWaiterManager()
-    const { clock, concurrency, checkSafePoint, rawKeys } = deps
+    const { clock, concurrency, checkSafePoint, onPdUnreachable, rawKeys } = deps
     this.#env = {
       clock,
       concurrency,
       checkSafePoint,
+      onPdUnreachable,
       rawKeys,
       waiterManager: this.#waiterManager,
       maxKeyBytes: options.maxKeyBytes,

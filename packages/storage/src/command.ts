@@ -7,6 +7,7 @@ import type {
   KvSnapshot,
   MaybePromise,
   Modify,
+  RegionId,
   Timestamp,
   WaiterManager,
   WritePurpose,
@@ -32,6 +33,8 @@ export interface CommandEnv {
    * assumed to be off.
    */
   readonly checkSafePoint?: ((startTs: Timestamp) => void) | undefined
+  /** Called when a prewrite to the region fails only because PD does not respond. */
+  readonly onPdUnreachable?: ((regionId: RegionId) => void) | undefined
 }
 
 /** The locks of one transaction that a write releases. */
@@ -119,9 +122,4 @@ export interface WriteCommand<R> {
    * returned or resolved. If it throws or rejects, the command fails with that error and this round writes nothing.
    */
   process(snapshot: KvSnapshot, env: CommandEnv): MaybePromise<WriteResult<R>>
-  /**
-   * Returns the timestamp that PD's TSO must reach before `Storage.execute` returns `response` (commit wait), or 0 if
-   * no wait is needed.
-   */
-  commitWaitTs?(response: R): Timestamp
 }

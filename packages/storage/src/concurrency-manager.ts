@@ -1,8 +1,8 @@
 import { compareBytes, type RegionId, type Timestamp } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import type { Lock } from '@stratakv/mvcc'
-import { MaxTs, type MaxTsDeps } from './max-ts.ts'
 import { PrewritesInFlight } from './prewrites-in-flight.ts'
+import { TimestampGuard, type TimestampGuardDeps } from './timestamp-guard.ts'
 
 /** Exclusive ownership of one key in the memory lock table. */
 export interface KeyGuard {
@@ -21,19 +21,14 @@ export type LockCheck = (lock: Lock, key: Uint8Array) => void
  * Coordinates the readers and async-commit writers of one store (TiKV `components/concurrency_manager`). It holds
  * `max_ts`, the highest read timestamp so far, and the locks whose writes are not applied yet.
  *
- * A reader raises max_ts, then checks the locks, then takes its snapshot. A writer computes min_commit_ts above max_ts
- * and sets its lock in one synchronous step, and only then writes. So either the reader came first and the commit
- * timestamp is above its read timestamp, or the reader sees the lock. The writer's step must not contain an `await`.
- * Every method here is synchronous, so consecutive calls are atomic on the event loop.
+ * A reader raises max_ts and checks the locks in one synchronous step, and then takes its snapshot. A writer sets its
+ * locks, then computes min_commit_ts above max_ts, and only then writes. So either the reader came first and the commit
+ * timestamp is above its read timestamp, or the reader sees the lock.
  */
 export interface ConcurrencyManager {
-  /**
-   * Upper bound on `max_ts`, derived from PD's TSO. Prevents reads at future timestamps from pushing commit timestamps
-   * into the future.
-   */
-  readonly maxTsBound: Omit<MaxTs, 'value' | 'update'>
+  /** Holds `max_ts`, and keeps the timestamps that PD has not issued out of commit timestamps. */
+  readonly timestamps: TimestampGuard
   readonly prewrites: PrewritesInFlight
-  maxTs(): Timestamp
   /** Raises `max_ts` to `timestamp`. `maxTimestamp` denotes a read of the latest version and is ignored. */
   updateMaxTs(timestamp: Timestamp): void
   /**
@@ -76,8 +71,8 @@ interface Entry {
  * Creates an empty manager (max_ts 0). All readers and writers of a store must share one instance. Without
  * `deps`, timestamps are not checked against PD.
  */
-export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
-  const maxTs = new MaxTs(deps)
+export function createConcurrencyManager(deps?: TimestampGuardDeps): ConcurrencyManager {
+  const timestamps = new TimestampGuard(deps)
   const syncedRegions = new Set<RegionId>()
   let hasUndeterminedWrites = false
   // Sorted by key. The array holds only the keys of in-flight writes, and the scheduler limits the total size of those
@@ -97,10 +92,9 @@ export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
   }
 
   return {
-    maxTsBound: maxTs,
+    timestamps,
     prewrites: new PrewritesInFlight(),
-    maxTs: () => maxTs.value,
-    updateMaxTs: (timestamp) => maxTs.update(timestamp),
+    updateMaxTs: (timestamp) => timestamps.recordRead(timestamp),
 
     isMaxTsSynced: (regionId) => syncedRegions.has(regionId) && !hasUndeterminedWrites,
 

@@ -82,7 +82,6 @@ export {
   type GcRunResult,
   type ResolvedLocks,
 } from './gc-coordinator.ts'
-export type { MaxTs, MaxTsDeps } from './max-ts.ts'
 export { RangeDeletionGuard } from './range-deletion-guard.ts'
 export {
   destroyedRangeReader,
@@ -137,3 +136,4 @@ export {
   StoreGeneration,
   type StoreGenerationDeps,
 } from './store-generation.ts'
+export type { TimestampGuard, TimestampGuardDeps } from './timestamp-guard.ts'

@@ -27,11 +27,6 @@ const retryIntervalMs = 500
 /** Longer than an election in PD, during which no other store could get a timestamp either. */
 const resignAfterMs = 10_000
 
-interface PendingSync {
-  /** When to ask another store to take over the region. */
-  resignAt: Instant
-}
-
 /**
  * Raises `max_ts` above all earlier reads of a region when this store becomes its leader. Those reads were served by
  * another store, or by this one before a restart. Their timestamps were allocated by PD earlier, so a newly allocated
@@ -43,7 +38,9 @@ export class MaxTsSync implements RegionObserver {
   /** The regions that this store leads, each with the term in which it was elected. */
   readonly #leaderTerms = new Map<RegionId, Term>()
   /** Regions that are not synced yet. The object identifies the call of `#startSync` that added the region. */
-  readonly #pending = new Map<RegionId, PendingSync>()
+  readonly #pending = new Map<RegionId, object>()
+  /** The regions that need PD, including all pending ones, each with the time to ask another store to take over. */
+  readonly #resignAt = new Map<RegionId, Instant>()
   /** Newly split regions that have not had a leader yet, and whose parent is synced and led by this store. */
   readonly #splitChildren = new Set<RegionId>()
   /** The most recent attempt to fetch a timestamp. One attempt covers all pending regions. */
@@ -66,6 +63,7 @@ export class MaxTsSync implements RegionObserver {
   onLoseLeadership({ id }: Region): void {
     this.#leaderTerms.delete(id)
     this.#pending.delete(id)
+    this.#resignAt.delete(id)
     // This also clears the split children of other regions. That is harmless: they then sync by fetching a timestamp
     // from PD.
     this.#splitChildren.clear()
@@ -94,16 +92,28 @@ export class MaxTsSync implements RegionObserver {
     return this.#attempt
   }
 
+  /** Polls PD on behalf of a region that has rejected a write for lack of it, and resigns if PD stays unreachable. */
+  resignUnlessPdResponds(id: RegionId): void {
+    if (this.#isClosed || !this.#leaderTerms.has(id) || this.#resignAt.has(id)) return
+    this.#scheduleAttempt(id)
+  }
+
   close(): void {
     this.#isClosed = true
     this.#pending.clear()
+    this.#resignAt.clear()
     this.#timer?.cancel()
   }
 
   #startSync(id: RegionId): void {
     if (this.#isClosed) return
     this.#deps.concurrency.setMaxTsSynced(id, false)
-    this.#pending.set(id, { resignAt: this.#deps.clock.now() + resignAfterMs })
+    this.#pending.set(id, {})
+    this.#scheduleAttempt(id)
+  }
+
+  #scheduleAttempt(id: RegionId): void {
+    this.#resignAt.set(id, this.#deps.clock.now() + resignAfterMs)
     if (this.#isAttemptScheduled) return
     this.#isAttemptScheduled = true
     // A store often becomes leader of many regions at the same time. One timestamp covers them all.
@@ -114,16 +124,16 @@ export class MaxTsSync implements RegionObserver {
   }
 
   async #sync(): Promise<void> {
+    if (this.#resignAt.size === 0) return
     const requested = [...this.#pending]
-    if (requested.length === 0) return
     const { placementDriver, concurrency, clock, onTimestamp } = this.#deps
     try {
       const timestamp = await placementDriver.timestamps(1)
-      concurrency.maxTsBound.updateIssued(timestamp)
+      concurrency.timestamps.recordIssued(timestamp)
       onTimestamp?.(timestamp)
     } catch {
       // Not reported here: other components call PD more often and report its failures.
-      if (this.#pending.size === 0) return
+      if (this.#resignAt.size === 0) return
       this.#timer?.cancel()
       this.#timer = clock.after(retryIntervalMs, () => void this.#sync())
       this.#resignOverdue()
@@ -136,13 +146,14 @@ export class MaxTsSync implements RegionObserver {
       this.#pending.delete(id)
       concurrency.setMaxTsSynced(id, true)
     }
+    for (const id of this.#resignAt.keys()) if (!this.#pending.has(id)) this.#resignAt.delete(id)
   }
 
   /** PD cannot move the leaders of a store that is cut off from it, so the store must give them up by itself. */
   #resignOverdue(): void {
     const now = this.#deps.clock.now()
-    const overdue = [...this.#pending].filter(([, { resignAt }]) => resignAt <= now)
-    for (const [, pending] of overdue) pending.resignAt = now + resignAfterMs
-    if (overdue.length > 0) this.#deps.resignLeadership?.(new Set(overdue.map(([id]) => id)))
+    const overdue = [...this.#resignAt].flatMap(([id, resignAt]) => (resignAt <= now ? [id] : []))
+    for (const id of overdue) this.#resignAt.set(id, now + resignAfterMs)
+    if (overdue.length > 0) this.#deps.resignLeadership?.(new Set(overdue))
   }
 }

@@ -17,7 +17,6 @@ import {
   type Timestamp,
   type WaiterManager,
   type WriteAdmission,
-  WriteOutcomeUnknownError,
 } from '@stratakv/core'
 import { ByteQuota, type ReplicaReadGuard } from '@stratakv/core/internal'
 import type { KeyHistory, LockInfo } from '@stratakv/mvcc'
@@ -92,8 +91,8 @@ export interface StorageDeps extends Pick<CommandSchedulerDeps, 'admitReplicatio
    */
   readonly checkSafePoint?: ((timestamp: Timestamp) => void) | undefined
   /**
-   * Called every ten seconds or so with the regions that accept no prewrites, because PD has been unreachable since this
-   * store became their leader. It should transfer their leadership, and must not throw. If omitted, they wait for PD.
+   * Called every ten seconds or so with the regions that reject prewrites, because this store cannot reach PD. It
+   * should transfer their leadership, and must not throw. If omitted, they wait for PD.
    */
   readonly resignLeadership?: ((regionIds: ReadonlySet<RegionId>) => void) | undefined
   /** Receives slow write commands. If omitted, they are not reported. */
@@ -188,7 +187,8 @@ export class Storage {
     const commandCounter = createCommandCounter(deps.telemetry)
     const concurrency = createConcurrencyManager(deps)
     const rawKeys = deps.apiVersion.rawVersions?.range
-    const scheduler = new CommandScheduler({ ...deps, concurrency, rawKeys }, options)
+    const onPdUnreachable = (regionId: RegionId) => this.#maxTsSync.resignUnlessPdResponds(regionId)
+    const scheduler = new CommandScheduler({ ...deps, concurrency, rawKeys, onPdUnreachable }, options)
     this.#commandCounter = commandCounter
     this.#scheduler = scheduler
     this.concurrency = concurrency
@@ -262,8 +262,8 @@ export class Storage {
 
   /** Afterwards, a key of the region can commit at or below `timestamp` only if its lock is already visible. */
   async #closeTimestamp(regionId: RegionId, timestamp: Timestamp): Promise<void> {
-    const { maxTsBound, prewrites } = this.concurrency
-    if (!(await maxTsBound.awaitIssued(timestamp))) throw new MaxTimestampNotSyncedError(regionId)
+    const { timestamps, prewrites } = this.concurrency
+    if ((await timestamps.confirm(timestamp)) !== 'valid') throw new MaxTimestampNotSyncedError(regionId)
     await prewrites.awaitBelow(regionId, timestamp)
   }
 
@@ -308,15 +308,7 @@ export class Storage {
         return Promise.reject(error)
       }
     }
-    const executed = this.#scheduler.execute(command, executeOptions(context, this.#deps.clock))
-    if (command.commitWaitTs === undefined) return executed
-    return executed.then(async (response) => {
-      const { maxTsBound } = this.concurrency
-      const timestamp = command.commitWaitTs!(response)
-      if (maxTsBound.isIssued(timestamp) || (await maxTsBound.awaitIssued(timestamp))) return response
-      // The write is durable, but a transaction that starts now might not see it, so it must not be acknowledged.
-      throw new WriteOutcomeUnknownError(command.kv.regionId, 'deadline')
-    })
+    return this.#scheduler.execute(command, executeOptions(context, this.#deps.clock))
   }
 
   /** Resolves when all write commands that are in flight now have ended, including those whose callers have timed out. */
@@ -384,7 +376,7 @@ export class Storage {
    */
   async close(): Promise<void> {
     this.#maxTsSync.close()
+    this.concurrency.timestamps.close()
     await this.#scheduler.close()
-    this.concurrency.maxTsBound.close()
   }
 }

@@ -11,14 +11,14 @@ function lockAt(startTs: bigint): Lock {
 describe('max_ts', () => {
   it('only increases, and ignores maxTimestamp', () => {
     const manager = createConcurrencyManager()
-    expect(manager.maxTs()).toBe(0n)
+    expect(manager.timestamps.confirmMaxTs(0n)).toBe(0n)
     manager.updateMaxTs(10n)
     manager.updateMaxTs(7n)
-    expect(manager.maxTs()).toBe(10n)
+    expect(manager.timestamps.confirmMaxTs(0n)).toBe(10n)
     manager.updateMaxTs(maxTimestamp)
-    expect(manager.maxTs()).toBe(10n)
+    expect(manager.timestamps.confirmMaxTs(0n)).toBe(10n)
     manager.updateMaxTs(maxTimestamp - 1n)
-    expect(manager.maxTs()).toBe(maxTimestamp - 1n)
+    expect(manager.timestamps.confirmMaxTs(0n)).toBe(maxTimestamp - 1n)
   })
 })
 

@@ -5,5 +5,5 @@ import type { Storage } from '../src/storage.ts'
  * them as backdated: see `Lock.closedTs`.
  */
 export function allowHandPickedTimestamps({ concurrency }: Pick<Storage, 'concurrency'>): void {
-  Object.defineProperty(concurrency.maxTsBound, 'lastIssuedTs', { value: 0n })
+  Object.defineProperty(concurrency.timestamps, 'lastIssuedTs', { value: 0n })
 }

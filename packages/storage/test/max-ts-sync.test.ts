@@ -61,7 +61,7 @@ describe('a region that the store has just become leader of', () => {
     const early = deferred<Timestamp>()
     let calls = 0
     const { storage } = unsynced(async () => (calls++ === 0 ? early.promise : 30n))
-    void storage.concurrency.maxTsBound.refresh()
+    void storage.concurrency.timestamps.fetchIssued()
     const twoPhase = prewrite(storage, 5n, { tryOnePhase: false })
     await flushPromises()
     early.resolve(10n)

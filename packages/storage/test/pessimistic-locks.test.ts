@@ -393,7 +393,7 @@ it('writes only the required changes', async () => {
 
 it('a blocked lock request also reports the expired locks of other transactions, with and without a wait', async () => {
   const at = (ms: number) => composeTimestamp(ms, 0)
-  storage.concurrency.maxTsBound.updateIssued(at(10_000))
+  storage.concurrency.timestamps.recordIssued(at(10_000))
   await lock(at(1), 'abc')
   await lock(at(2), 'd')
   await prewrite(at(2), 'd')
@@ -416,7 +416,7 @@ it.each([
 ])('many expired locks of a transaction that is $owner', async ({ primary, ttlMs, reportedCount, remainingCount }) => {
   storage = storageOn([{ ...wholeRegion, endKey: encodeKey(bytes('y')) }]).storage
   const [startTs, now] = [composeTimestamp(1, 0), composeTimestamp(10_000, 0)]
-  storage.concurrency.maxTsBound.updateIssued(now)
+  storage.concurrency.timestamps.recordIssued(now)
   const names = 'abcdefghijklmnopqrst'
   await lock(startTs, 'a', { primary: bytes(primary), lockTtlMs: ttlMs })
   await lock(startTs, names.slice(1), { primary: bytes(primary) })

@@ -34,13 +34,14 @@ export function storageOn(
       clock,
       checksum: plainChecksum(),
       telemetry: noTelemetry(),
-      // Tests make up their timestamps, and all of them count as issued.
-      placementDriver: { timestamps: async () => storage.concurrency.maxTs() },
+      placementDriver: { timestamps: async () => storage.concurrency.timestamps.lastIssuedTs },
       destroyRange: (cf, start, end) => kv.engine.deleteRange(cf, start, end, { sync: false }),
       ...deps,
     },
     { ...defaultStorageOptions, ...options },
   )
+  // Tests without a PD make up their timestamps, and all of them count as issued.
+  if (deps.placementDriver === undefined) storage.concurrency.timestamps.isIssued = () => true
   for (const { id } of regions) storage.concurrency.setMaxTsSynced(id, true)
   return { storage, kv, clock }
 }

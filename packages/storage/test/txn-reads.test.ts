@@ -109,18 +109,18 @@ describe('reads and memory locks', () => {
   it('max_ts is raised before the lock check, but not to maxTimestamp', async () => {
     const { storage } = fixture
     await get('k', 40n)
-    expect(storage.concurrency.maxTs()).toBe(40n)
+    expect(storage.concurrency.timestamps.confirmMaxTs(0n)).toBe(40n)
     await get('k', maxTimestamp)
-    expect(storage.concurrency.maxTs()).toBe(40n)
+    expect(storage.concurrency.timestamps.confirmMaxTs(0n)).toBe(40n)
     const held = guard('k', 45n)
     const read = get('k', 50n)
-    expect(storage.concurrency.maxTs()).toBe(50n)
+    expect(storage.concurrency.timestamps.confirmMaxTs(0n)).toBe(50n)
     held.release()
     await read
     await scan({ version: 60n })
     await storage.batchGet({ context, keys: [], version: 70n })
     await storage.scanLock({ context, maxVersion: 80n, startKey: emptyBytes, endKey: emptyBytes, limit: 0 })
-    expect(storage.concurrency.maxTs()).toBe(80n)
+    expect(storage.concurrency.timestamps.confirmMaxTs(0n)).toBe(80n)
   })
 
   it('a read waits for the commits in flight and sees them, but does not wait for later ones', async () => {
@@ -151,7 +151,7 @@ describe('reads and memory locks', () => {
     const held = guard('k', 45n)
     expect(replicaReadGuard.check({ readTs: 44n, ranges })).toBeUndefined()
     const rejection = replicaReadGuard.check({ readTs: 50n, ranges })
-    expect(concurrency.maxTs()).toBe(50n)
+    expect(concurrency.timestamps.confirmMaxTs(0n)).toBe(50n)
     expect(replicaReadGuard.toError(rejection!)).toEqual(await errorAfterWait(get('k', 50n)))
     held.release()
     expect(replicaReadGuard.check({ readTs: 50n, ranges })).toBeUndefined()
@@ -232,7 +232,7 @@ describe('reads and memory locks', () => {
     const running = storage.execute(prewriteCommand(request))
     await flushPromises()
     const waiting = get('k', 60n)
-    expect(get('k', 50n)).toBe(undefined)
+    expect(get('k', 20n)).toBe(undefined)
     release()
     await expect(waiting).rejects.toThrow(KeyIsLockedError)
     expect((await running).minCommitTs).toBe(51n)

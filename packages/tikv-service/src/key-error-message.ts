@@ -4,7 +4,6 @@ import {
   AlreadyExistError,
   AssertionFailedError,
   CommitTsExpiredError,
-  CommitTsTooLargeError,
   KeyIsLockedError,
   type LockInfo,
   type LockKind,
@@ -76,9 +75,6 @@ export function keyErrorToMessage(error: unknown): kvrpcpb.KeyError {
         minCommitTs: error.minCommitTs,
       },
     })
-  }
-  if (error instanceof CommitTsTooLargeError) {
-    return kvrpcpb.KeyError.create({ commitTsTooLarge: { commitTs: error.minCommitTs } })
   }
   if (error instanceof AssertionFailedError) {
     return kvrpcpb.KeyError.create({

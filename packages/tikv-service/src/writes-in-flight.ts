@@ -5,7 +5,7 @@ import type { Storage } from '@stratakv/storage'
 /**
  * Exposes the in-flight writes whose timestamps this store chooses, for resolved-ts tracking.
  *
- * Async commit and one-phase commit atomically choose a timestamp greater than `max_ts` and acquire memory locks. The
+ * Async commit and one-phase commit acquire memory locks, and then choose a timestamp greater than `max_ts`. The
  * locks are held until the write is acknowledged, and `commit_ts` is always greater than `start_ts`, so a lock's
  * `start_ts` is a safe bound for the resolved ts. Raw writes in API V2 and the prewrites of two-phase commits take no
  * memory locks, and are tracked separately.
@@ -16,7 +16,7 @@ export function writesInFlight({
 }: Pick<Storage, 'concurrency' | 'rawWritesInFlight'>): InFlightWrites {
   return {
     updateMaxTs(timestamp) {
-      concurrency.maxTsBound.updateIssued(timestamp)
+      concurrency.timestamps.recordIssued(timestamp)
       rawWrites?.advanceMinTs(timestamp)
     },
     minLockTs({ id, startKey, endKey }) {

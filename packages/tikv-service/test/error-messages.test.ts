@@ -189,7 +189,6 @@ const mvccErrors: Record<string, [error: Error, fields: Record<string, unknown>]
     new mvcc.CommitTsExpiredError(10n, 11n, key, 13n),
     { commitTsExpired: { startTs: 10n, attemptedCommitTs: 11n, key, minCommitTs: 13n } },
   ],
-  CommitTsTooLargeError: [new mvcc.CommitTsTooLargeError(10n, 13n, 12n), { commitTsTooLarge: { commitTs: 13n } }],
   AssertionFailedError: [
     new mvcc.AssertionFailedError(10n, key, 'not-exist', 5n, 6n),
     {

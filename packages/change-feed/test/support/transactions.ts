@@ -21,7 +21,7 @@ export interface TestMutation {
   readonly value?: string
 }
 
-const noReaders: TxnConcurrencyControl = { maxTs: () => 0n, updateMaxTs() {}, setMemoryLock() {} }
+const noReaders: TxnConcurrencyControl = { updateMaxTs() {}, setMemoryLock() {} }
 
 /** Transactions on keys of one region at a time, with the records that a store writes for them. */
 export class TestTransactions {
@@ -108,7 +108,7 @@ function* prewritten(
         ? ({ type: 'pessimistic', forUpdateTs: startTs, isRetryRequest: false } as const)
         : ({ type: 'optimistic', skipsConstraintCheck: false } as const),
       assertionLevel: 'off',
-      commitKind: type === 'two-phase' ? ({ type } as const) : ({ type, maxCommitTs: 0n } as const),
+      commitKind: type,
     } as const
     yield* prewriteKey(reader, txn, properties, noReaders, mutation, undefined)
   }

@@ -2,7 +2,6 @@ import { maxTimestamp, type Steps, type Timestamp, wait } from '@stratakv/core'
 import {
   AlreadyExistError,
   AssertionFailedError,
-  CommitTsTooLargeError,
   InvalidTxnRequestError,
   KeyIsLockedError,
   LockTypeNotMatchError,
@@ -31,8 +30,9 @@ import type { VersionedWrite } from '../write-record.ts'
 // `commitKey` later replaces the lock with a write record at the commit timestamp, which makes the value visible.
 //
 // A transaction must not commit at or below the timestamp of a read that has missed its lock. Two-phase commit ensures
-// that by fetching the commit timestamp after all locks are written. Async and one-phase commit calculate it in step 4,
-// above `maxTs`, the highest read timestamp so far. A memory lock stops later readers until the write is applied.
+// that by fetching the commit timestamp after all locks are written. Async and one-phase commit instead set a memory
+// lock in step 4, which stops later readers until the write is applied, and defer the lock itself. The caller then
+// calculates a commit timestamp above all earlier reads, and completes the `MvccTxn` with it.
 
 /** `insert` is a put of a key that must not exist; `check-not-exists` makes the same check without writing. */
 export type MutationKind = 'put' | 'delete' | 'lock' | 'insert' | 'check-not-exists'
@@ -65,11 +65,7 @@ export type AssertionLevel = 'off' | 'fast' | 'strict'
  * How the commit timestamp is determined: by the client from PD (two-phase commit), or calculated during prewrite
  * (async and one-phase commit).
  */
-export type CommitKind =
-  | { readonly type: 'two-phase' }
-  /** A `maxCommitTs` of 0 means no limit. */
-  | { readonly type: 'async'; readonly maxCommitTs: Timestamp }
-  | { readonly type: 'one-phase'; readonly maxCommitTs: Timestamp }
+export type CommitKind = 'two-phase' | 'async' | 'one-phase'
 
 /** Properties shared by all keys of one prewrite request. */
 export interface PrewriteProperties {
@@ -90,25 +86,20 @@ export type PrewriteMode =
   | { readonly type: 'optimistic'; readonly skipsConstraintCheck: boolean }
   | { readonly type: 'pessimistic'; readonly forUpdateTs: Timestamp; readonly isRetryRequest: boolean }
 
-/**
- * The concurrency manager methods that async and one-phase commit need. The commit timestamp must be greater than
- * the timestamp of every earlier read. The prewrite reads `maxTs` and calls `setMemoryLock` in one synchronous step,
- * and `setMemoryLock` must make the lock visible to readers immediately.
- */
+/** The concurrency manager methods that async and one-phase commit need. */
 export interface TxnConcurrencyControl {
-  maxTs(): Timestamp
   updateMaxTs(timestamp: Timestamp): void
+  /** Must make the lock visible to readers immediately. */
   setMemoryLock(key: Uint8Array, lock: Lock): void
 }
 
 /**
- * Prewrites one key. With async or one-phase commit it returns the smallest commit timestamp that this key allows. It
- * returns 0 when the key has to be committed in a second phase.
+ * Prewrites one key. With async or one-phase commit it returns the smallest commit timestamp that this key allows,
+ * apart from reads, and defers the lock in `txn`. It returns 0 when the key has to be committed in a second phase.
  *
  * @param secondaries raw keys to be stored in the lock; `undefined` if this key does not use async commit
  * @throws KeyIsLockedError, MvccWriteConflictError, AlreadyExistError, PessimisticLockNotFoundError, LockTypeNotMatchError,
- * AssertionFailedError, InvalidTxnRequestError; CommitTsTooLargeError *after* the key was prewritten as an ordinary
- * lock
+ * AssertionFailedError, InvalidTxnRequestError
  */
 export function* prewriteKey(
   reader: MvccReader,
@@ -159,7 +150,7 @@ export function* prewriteKey(
     newest = yield* checkForNewerVersion(reader, properties, mutation, mustNotExist)
   yield* checkAssertion(reader, properties, mutation, mustNotExist, newest)
   if (mutation.kind === 'check-not-exists') return minCommitTsForCheckNotExists(properties, secondaries)
-  const commitsLockRecord = mutation.kind === 'lock' && properties.commitKind.type === 'one-phase'
+  const commitsLockRecord = mutation.kind === 'lock' && properties.commitKind === 'one-phase'
   const lastChangeTs = commitsLockRecord ? yield* reader.lastChangeSteps(mutation.key) : undefined
   return putLock(txn, properties, concurrencyControl, mutation, existingLock, forUpdateTs, secondaries, lastChangeTs)
 }
@@ -183,7 +174,7 @@ function checkExistingLock(lock: Lock, { startTs, mode }: PrewriteProperties, mu
  * while this key kept its already persisted lock.
  */
 function minCommitTsForDuplicate(lock: Lock, { commitKind }: PrewriteProperties): Timestamp {
-  return lock.useAsyncCommit && commitKind.type !== 'one-phase' ? lock.minCommitTs : 0n
+  return lock.useAsyncCommit && commitKind !== 'one-phase' ? lock.minCommitTs : 0n
 }
 
 /**
@@ -199,7 +190,7 @@ function minCommitTsForCheckNotExists(
 
 /** True when the prewrite has to calculate the smallest commit timestamp. */
 function needsMinCommitTs(commitKind: CommitKind, secondaries: readonly Uint8Array[] | undefined): boolean {
-  return commitKind.type === 'one-phase' || (commitKind.type === 'async' && secondaries !== undefined)
+  return commitKind === 'one-phase' || (commitKind === 'async' && secondaries !== undefined)
 }
 
 /**
@@ -315,28 +306,14 @@ function putLock(
     closedTs: closedTs > startTs ? closedTs : 0n,
   })
 
-  if (commitKind.type === 'two-phase' || !needsMinCommitTs(commitKind, secondaries)) {
+  if (!needsMinCommitTs(commitKind, secondaries)) {
     txn.putLock(mutation.key, baseLock)
     return 0n
   }
-  const minCommitTs = maxTimestampOf(
-    maxTimestampOf(maxTimestampOf(concurrencyControl.maxTs(), startTs), baseLock.forUpdateTs) + 1n,
-    baseLock.minCommitTs,
-  )
-  if (commitKind.maxCommitTs !== 0n && minCommitTs > commitKind.maxCommitTs) {
-    txn.putLock(mutation.key, baseLock)
-    throw new CommitTsTooLargeError(startTs, minCommitTs, commitKind.maxCommitTs)
-  }
-  // `minCommitTs` is above `maxTs`, and so above `closedTs`.
-  const lock: Lock =
-    secondaries === undefined
-      ? { ...baseLock, minCommitTs, closedTs: 0n }
-      : { ...baseLock, minCommitTs, closedTs: 0n, useAsyncCommit: true, secondaries }
-  concurrencyControl.setMemoryLock(mutation.key, lock)
-  // With one-phase commit the lock is deferred, and is written only on a fallback to two-phase commit. See
-  // `MvccTxn.commitDeferred` and `MvccTxn.putDeferredLocks`.
-  if (commitKind.type === 'one-phase') txn.deferLock(mutation.key, lock, pessimisticLock !== undefined, lastChangeTs)
-  else txn.putLock(mutation.key, lock)
+  const minCommitTs = maxTimestampOf(maxTimestampOf(startTs, forUpdateTs) + 1n, baseLock.minCommitTs)
+  const lock: Lock = secondaries === undefined ? baseLock : { ...baseLock, useAsyncCommit: true, secondaries }
+  concurrencyControl.setMemoryLock(mutation.key, lock.minCommitTs === minCommitTs ? lock : { ...lock, minCommitTs })
+  txn.deferLock(mutation.key, lock, pessimisticLock !== undefined, lastChangeTs)
   return minCommitTs
 }
 

@@ -13,6 +13,7 @@ import {
   type LockKind,
   MvccReader,
   MvccTxn,
+  maxTimestampOf,
   type PrewriteProperties,
   prewriteKey,
   type TxnConcurrencyControl,
@@ -34,7 +35,6 @@ export class PercolatorStore {
   maxTs: Timestamp = 0n
   readonly guarded: { key: Uint8Array; lock: Lock }[] = []
   readonly timestamps: TxnConcurrencyControl = {
-    maxTs: () => this.maxTs,
     updateMaxTs: (timestamp) => {
       if (timestamp > this.maxTs) this.maxTs = timestamp
     },
@@ -55,16 +55,15 @@ export class PercolatorStore {
     properties: Partial<PrewriteProperties> = {},
     secondaries?: readonly Uint8Array[],
   ): Promise<Timestamp> {
-    return this.act(startTs, (reader, txn) =>
-      prewriteKey(
-        reader,
-        txn,
-        prewriteProperties(startTs, properties),
-        this.timestamps,
-        keyMutation(mutation),
-        secondaries,
-      ),
-    )
+    const { timestamps, maxTs } = this
+    const allProperties = prewriteProperties(startTs, properties)
+    return this.act(startTs, function* (reader, txn) {
+      const lowestTs = yield* prewriteKey(reader, txn, allProperties, timestamps, keyMutation(mutation), secondaries)
+      if (!txn.hasDeferredLocks) return lowestTs
+      const minCommitTs = maxTimestampOf(lowestTs, maxTs + 1n)
+      txn.putAsyncCommitLocks(minCommitTs)
+      return minCommitTs
+    })
   }
 
   put(
@@ -159,7 +158,7 @@ export function prewriteProperties(
     minCommitTs: 0n,
     mode: { type: 'optimistic', skipsConstraintCheck: false },
     assertionLevel: 'off',
-    commitKind: { type: 'two-phase' },
+    commitKind: 'two-phase',
     ...overrides,
   }
 }

@@ -80,7 +80,7 @@ export class SimulatedTxn {
           primary: this.primary,
           lockTtlMs: 8,
           minCommitTs: this.promisesMinCommit ? this.startTs + 1n : 0n,
-          commitKind: this.isAsync ? { type: 'async', maxCommitTs: 0n } : { type: 'two-phase' },
+          commitKind: this.isAsync ? 'async' : 'two-phase',
         },
         this.isAsync ? secondaries : undefined,
       )

@@ -185,7 +185,7 @@ export function currentTsOf(
   { forUpdateTs }: PessimisticLockRequest,
   { concurrency }: Pick<CommandEnv, 'concurrency'>,
 ): Timestamp {
-  return maxTimestampOf(forUpdateTs, concurrency.maxTsBound.lastIssuedTs)
+  return maxTimestampOf(forUpdateTs, concurrency.timestamps.lastIssuedTs)
 }
 
 /** Finds the locks of other transactions, besides `first`, whose TTL has passed (tikv#16185). */
@@ -287,6 +287,9 @@ function* acquireLocks(
       key,
       mustNotExist,
     )
+    // The transaction would have to commit above `conflictTs`, so the rule of `TimestampGuard` applies.
+    if (conflictTs !== undefined && (yield* wait(env.concurrency.timestamps.confirm(conflictTs))) !== 'valid')
+      throw new MvccWriteConflictError(startTs, 0n, conflictTs, decodeKey(key), primary)
     if (lock !== undefined) locks.push({ key, lock })
     valueBytes += value?.length ?? 0
     if (valueBytes > maxCommandResponseBytes) throw responseTooLargeError(maxCommandResponseBytes)

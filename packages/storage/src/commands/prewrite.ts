@@ -1,10 +1,9 @@
 import { equalBytes, MaxTimestampNotSyncedError, type Steps, type Timestamp, wait } from '@stratakv/core'
-import { overLimit } from '@stratakv/core/internal'
+import { assert, overLimit } from '@stratakv/core/internal'
 import {
   AssertionFailedError,
   type AssertionLevel,
   type CommitKind,
-  CommitTsTooLargeError,
   encodeKeys,
   hashKey,
   InvalidTxnRequestError,
@@ -38,10 +37,12 @@ import { txnCommand } from './txn-command.ts'
 //   all keys of the transaction have such a lock, it is committed at the highest `minCommitTs`.
 // - One-phase commit: the request has all keys, so commit records are written instead of locks.
 //
-// The last two need a `max_ts` that covers the reads of the region's earlier leaders, and fail until it is synced. They
-// fall back to two-phase commit if a timestamp exceeds `maxCommitTs`, or if an earlier attempt has left a lock that
-// rules them out. Keys before the fallback keep their async-commit locks. That is safe, because a single ordinary lock
-// makes a lock resolver treat the whole transaction as a two-phase commit.
+// The last two set the memory locks of all keys first, and then calculate the timestamp: see `TimestampGuard`. They need
+// a `max_ts` that covers the reads of the region's earlier leaders, and fail until it is synced.
+//
+// They fall back to two-phase commit only where TiKV does, because client-rust cannot follow and would lose the
+// transaction: if the timestamp exceeds the client's `maxCommitTs`, or if an earlier attempt has left a lock that rules
+// them out. A single ordinary lock makes a lock resolver treat the whole transaction as a two-phase commit.
 //
 // A correct client fetches the commit timestamp of a two-phase commit after its prewrites, so it is above every timestamp
 // that the store has seen from PD. The locks record the last of those as `closedTs`, and `commitKey` enforces it.
@@ -115,7 +116,8 @@ export interface PrewriteResponse {
  * Implements KvPrewrite, for optimistic and pessimistic transactions. Locks of other transactions are part of the
  * response; every other failure is thrown: MvccWriteConflictError, AlreadyExistError, PessimisticLockNotFoundError,
  * LockTypeNotMatchError, AssertionFailedError, MvccKeyTooLargeError, InvalidTxnRequestError. If `max_ts` is not synced,
- * throws MaxTimestampNotSyncedError; for two-phase commit, only if PD does not respond.
+ * throws MaxTimestampNotSyncedError; for two-phase commit, only if PD does not respond. It throws the same if PD does not
+ * confirm a timestamp that the transaction must commit above.
  */
 export function prewriteCommand(request: PrewriteRequest): WriteCommand<PrewriteResponse> {
   const keys = encodeKeys(request.mutations.map(({ key }) => key))
@@ -141,7 +143,7 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
     }),
   )
 
-  const command = txnCommand({
+  return txnCommand({
     name: 'prewrite',
     purpose: 'normal',
     firstKey: request.mutations[0]?.key,
@@ -154,11 +156,6 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
     ),
     processWrite: (reader, env) => new Prewriter(request, mutations, env).processWrite(reader),
   })
-
-  if (request.tryOnePhase || request.asyncCommitSecondaries !== undefined) {
-    command.commitWaitTs = ({ minCommitTs, onePhaseCommitTs }) => commitWaitTs(request, onePhaseCommitTs || minCommitTs)
-  }
-  return command
 }
 
 function findSuperseded(mutations: readonly KeyMutation[]): ReadonlySet<KeyMutation> | undefined {
@@ -182,14 +179,6 @@ function requestMinCommitTs({ startTs, forUpdateTs = 0n, minCommitTs = 0n }: Pre
   return maxTimestampOf(maxTimestampOf(startTs, forUpdateTs) + 1n, minCommitTs)
 }
 
-/**
- * If a read raised `max_ts` and thereby pushed the commit timestamp up to `commitTs`, returns that read's timestamp.
- * Otherwise returns 0.
- */
-function commitWaitTs(request: PrewriteRequest, commitTs: Timestamp): Timestamp {
-  return commitTs > requestMinCommitTs(request) ? commitTs - 1n : 0n
-}
-
 const emptyValue = new Uint8Array(0)
 
 function isPessimistic({ forUpdateTs = 0n }: PrewriteRequest): boolean {
@@ -211,13 +200,6 @@ class Prewriter implements TxnConcurrencyControl {
   private tryOnePhase: boolean
   /** Highest `minCommitTs` of the keys so far; 0 after the request has fallen back to two-phase commit. */
   private minCommitTs: Timestamp = 0n
-  /**
-   * The highest `minCommitTs` of the keys that were locked before the fallback to two-phase commit. Their locks still
-   * carry this value, but the response does not include it. PD's TSO must therefore reach it before the locks are
-   * written. Otherwise the client could commit the primary with a lower `commit_ts`, and these locks could never be
-   * committed.
-   */
-  private minCommitTsBeforeFallback: Timestamp = 0n
   private closedTs: Timestamp = 0n
 
   constructor(request: PrewriteRequest, mutations: readonly KeyMutation[], env: CommandEnv) {
@@ -237,15 +219,13 @@ class Prewriter implements TxnConcurrencyControl {
     for (const { key } of this.mutations) checkStoredKey(key, this.env)
     checkReferencedKey(this.request.primary, this.env)
     for (const key of this.secondaries ?? []) checkReferencedKey(key, this.env)
-    const refreshed = this.refreshMaxTsBound()
-    if (refreshed !== undefined) yield refreshed
     yield* this.checkMaxTsSynced()
     // If start_ts is below the safe point, GC may have removed a conflicting write record or this transaction's
     // rollback record.
     this.env.checkSafePoint?.(this.request.startTs)
 
-    const { maxTsBound, prewrites } = this.env.concurrency
-    this.closedTs = maxTimestampOf(maxTsBound.lastIssuedTs, this.request.startTs)
+    const { timestamps, prewrites } = this.env.concurrency
+    this.closedTs = maxTimestampOf(timestamps.lastIssuedTs, this.request.startTs)
     const prewrite = prewrites.begin(this.request.context.kv.regionId, this.closedTs)
     try {
       return Object.assign(yield* this.prewriteAll(reader), { prewrite })
@@ -256,21 +236,8 @@ class Prewriter implements TxnConcurrencyControl {
     }
   }
 
-  /**
-   * After a period without reads, the store's upper bound on max_ts is stale. Refreshing it from PD is cheaper than
-   * falling back to two-phase commit.
-   */
-  private refreshMaxTsBound(): Promise<void> | undefined {
-    const isStale = this.calculatesCommitTs() && this.maxTs() >= this.maxCommitTs()
-    return isStale ? this.env.concurrency.maxTsBound.refresh() : undefined
-  }
-
   private calculatesCommitTs(): boolean {
     return this.tryOnePhase || this.secondaries !== undefined
-  }
-
-  maxTs(): Timestamp {
-    return this.env.concurrency.maxTs()
   }
 
   updateMaxTs(timestamp: Timestamp): void {
@@ -314,24 +281,42 @@ class Prewriter implements TxnConcurrencyControl {
           // retries.
           if (lockedBytes > maxCommandResponseBytes) break
         } else if (error instanceof AssertionFailedError) failedAssertion ??= error
-        else if (error instanceof CommitTsTooLargeError) this.fallBack()
         else throw error
       }
-      if (yielder.isPauseDue()) yield yielder.pause().then(() => this.refreshMaxTsBound())
+      if (yielder.isPauseDue()) yield yielder.pause()
     }
 
     if (failedAssertion !== undefined && locked.length === 0) throw failedAssertion
     if (locked.length > 0) return this.resultWithoutChanges({ locked, minCommitTs: 0n, onePhaseCommitTs: 0n })
-    yield* this.awaitCommitTsBounds()
+    if (this.calculatesCommitTs()) yield* this.calculateCommitTs()
+    yield* this.confirmCommitTsBounds()
     return this.buildWriteResult()
   }
 
-  /** Waits until every new timestamp from PD can commit the locks. The client does not know these two lower bounds. */
-  private *awaitCommitTsBounds(): Steps<void> {
-    const { maxTsBound } = this.env.concurrency
-    const timestamp = maxTimestampOf(commitWaitTs(this.request, this.minCommitTsBeforeFallback), this.txn.newerWriteTs)
-    if (maxTsBound.isIssued(timestamp) || (yield* wait(maxTsBound.awaitIssued(timestamp)))) return
-    throw new MaxTimestampNotSyncedError(this.request.context.kv.regionId)
+  /** Raises `minCommitTs` above the reads that may have missed the memory locks. */
+  private *calculateCommitTs(): Steps<void> {
+    // A duplicate request must report the timestamp that the existing locks have.
+    if (!this.txn.hasDeferredLocks) return
+    const maxTs = yield* wait(this.env.concurrency.timestamps.confirmMaxTs(this.minCommitTs - 1n))
+    if (maxTs === undefined) throw this.pdUnreachableError()
+    this.minCommitTs = maxTimestampOf(this.minCommitTs, maxTs + 1n)
+    const { maxCommitTs = 0n } = this.request
+    if (maxCommitTs !== 0n && this.minCommitTs > maxCommitTs) this.fallBack()
+  }
+
+  /** Applies the rule of `TimestampGuard` to the lower bounds of the commit timestamp that the request did not set. */
+  private *confirmCommitTsBounds(): Steps<void> {
+    const boundTs = maxTimestampOf(this.txn.newerWriteTs, this.minCommitTs - 1n)
+    if (boundTs < requestMinCommitTs(this.request)) return
+    const validity = yield* wait(this.env.concurrency.timestamps.confirm(boundTs))
+    if (validity === 'unconfirmed') throw this.pdUnreachableError()
+    if (validity === 'future') throw new MaxTimestampNotSyncedError(this.request.context.kv.regionId)
+  }
+
+  private pdUnreachableError(): MaxTimestampNotSyncedError {
+    const { regionId } = this.request.context.kv
+    this.env.onPdUnreachable?.(regionId)
+    return new MaxTimestampNotSyncedError(regionId)
   }
 
   private *prewriteOne(
@@ -344,7 +329,7 @@ class Prewriter implements TxnConcurrencyControl {
       this.secondaries === undefined || equalBytes(userKey, this.request.primary) ? this.secondaries : []
     const txn = this.superseded?.has(mutation) ? new MvccTxn(properties.startTs) : this.txn
     const minCommitTs = yield* prewriteKey(reader, txn, properties, this, mutation, storedSecondaries)
-    if (properties.commitKind.type === 'two-phase') return
+    if (properties.commitKind === 'two-phase') return
     // A result of 0 means that an earlier attempt left a two-phase commit lock on this key, so the whole request falls
     // back to two-phase commit.
     if (minCommitTs === 0n) this.fallBack()
@@ -359,35 +344,26 @@ class Prewriter implements TxnConcurrencyControl {
     const { concurrency } = this.env
     const { regionId } = this.request.context.kv
     if (concurrency.isMaxTsSynced(regionId)) return
-    if (this.calculatesCommitTs() || !(yield* wait(concurrency.maxTsBound.fetchIssued())))
+    if (this.calculatesCommitTs() || !(yield* wait(concurrency.timestamps.fetchIssued())))
       throw new MaxTimestampNotSyncedError(regionId)
   }
 
-  /** Falls back from async or one-phase commit to two-phase commit. All further locks are two-phase commit locks. */
+  /** Falls back from async or one-phase commit to two-phase commit. All locks of the request are two-phase commit locks. */
   private fallBack(): void {
-    this.minCommitTsBeforeFallback ||= this.minCommitTs
     this.minCommitTs = 0n
     this.secondaries = undefined
     this.tryOnePhase = false
     this.txn.putDeferredLocks()
   }
 
-  /**
-   * The commit timestamp above which the transaction falls back to two-phase commit: the lower of the client's and the
-   * store's limit.
-   */
-  private maxCommitTs(): Timestamp {
-    const { maxCommitTs = 0n } = this.request
-    const storeLimit = maxTimestampOf(requestMinCommitTs(this.request), this.env.concurrency.maxTsBound.limit)
-    return maxCommitTs !== 0n && maxCommitTs < storeLimit ? maxCommitTs : storeLimit
-  }
-
   private buildWriteResult(): WriteResult<PrewriteResponse> {
-    const { maxTsBound } = this.env.concurrency
-    // Start the TSO request for the commit wait now. It overlaps with replication, so it normally completes before the
-    // write does.
-    if (!maxTsBound.isIssued(commitWaitTs(this.request, this.minCommitTs))) void maxTsBound.refresh()
+    assert(
+      this.minCommitTs <= requestMinCommitTs(this.request) ||
+        this.env.concurrency.timestamps.isIssued(this.minCommitTs - 1n),
+      'a commit timestamp must not depend on a timestamp that PD has not issued',
+    )
     if (this.tryOnePhase) this.txn.commitDeferred(this.minCommitTs)
+    else if (this.secondaries !== undefined) this.txn.putAsyncCommitLocks(this.minCommitTs)
     return {
       changes: this.txn.changes,
       response: {
@@ -431,18 +407,13 @@ class Prewriter implements TxnConcurrencyControl {
   }
 
   private commitKind(): CommitKind {
-    const maxCommitTs = this.maxCommitTs()
-    if (this.tryOnePhase) return { type: 'one-phase', maxCommitTs }
-    return this.secondaries === undefined ? { type: 'two-phase' } : { type: 'async', maxCommitTs }
+    if (this.tryOnePhase) return 'one-phase'
+    return this.secondaries === undefined ? 'two-phase' : 'async'
   }
 }
 
 /** True for errors that a late prewrite may get because its own transaction is already committed. */
 function needsCommitRecordCheck(error: unknown, startTs: Timestamp): boolean {
   if (error instanceof MvccWriteConflictError) return error.conflictCommitTs > startTs
-  return (
-    error instanceof PessimisticLockNotFoundError ||
-    error instanceof KeyIsLockedError ||
-    error instanceof CommitTsTooLargeError
-  )
+  return error instanceof PessimisticLockNotFoundError || error instanceof KeyIsLockedError
 }

@@ -21,7 +21,7 @@ import type { CommandEnv } from '../command.ts'
  * @throws InvalidTxnRequestError; MaxTimestampNotSyncedError if only PD could tell, and it does not respond
  */
 export function checkStoredTimestamp(timestamp: Timestamp, kv: KvContext, env: CommandEnv): MaybePromise<void> {
-  return chain(env.concurrency.maxTsBound.validate(timestamp), (result) => {
+  return chain(env.concurrency.timestamps.checkLimit(timestamp), (result) => {
     if (result === 'unconfirmed') throw new MaxTimestampNotSyncedError(kv.regionId)
     if (result === 'future')
       throw overLimit(

@@ -1,4 +1,4 @@
-import { maxTimestamp, type Timestamp, wait } from '@stratakv/core'
+import { type Timestamp, wait } from '@stratakv/core'
 import {
   checkSecondaryLock,
   checkTxnStatus,
@@ -54,17 +54,14 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
       // above them.
       for (const timestamp of [lockTs, callerStartTs, currentTs]) env.concurrency.updateMaxTs(timestamp)
 
-      const { maxTsBound } = env.concurrency
-      const exceedsMaxTsLimit = () =>
-        [callerStartTs, currentTs].some((ts) => ts !== maxTimestamp && ts > maxTsBound.limit)
-      const mayPushMinCommitTs = callerStartTs !== 0n && callerStartTs !== maxTimestamp
-      if (mayPushMinCommitTs && exceedsMaxTsLimit()) yield* wait(maxTsBound.refresh())
-      // A reader with a future timestamp must wait for the lock. Pushing `minCommitTs` into the future would prevent
-      // the transaction from committing.
-      const effectiveRequest = mayPushMinCommitTs && exceedsMaxTsLimit() ? { ...request, callerStartTs: 0n } : request
-
-      const txn = new MvccTxn(lockTs)
-      const status = yield* checkTxnStatus(reader, txn, key, effectiveRequest)
+      let txn = new MvccTxn(lockTs)
+      let status = yield* checkTxnStatus(reader, txn, key, request)
+      // A push must obey the rule of `TimestampGuard`. Without one, the reader waits for the lock.
+      const pushedPastTs = status.type === 'uncommitted' && !txn.isEmpty ? status.lock.minCommitTs - 1n : 0n
+      if ((yield* wait(env.concurrency.timestamps.confirm(pushedPastTs))) !== 'valid') {
+        txn = new MvccTxn(lockTs)
+        status = yield* checkTxnStatus(reader, txn, key, { ...request, callerStartTs: 0n })
+      }
       yield* wait(checkRollbackRecord(txn, key, request.context.kv, env))
       return resultWithReleasedLocks(txn, 0n, status)
     },

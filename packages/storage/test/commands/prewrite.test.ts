@@ -58,7 +58,7 @@ describe('prewrite', () => {
     await expect(prewrite(runner, 7n, [put('a'), put('b')])).rejects.toBeInstanceOf(MvccWriteConflictError)
     const insert = { kind: 'insert', key: bytes('b') } as const
     await expect(prewrite(runner, 10n, [insert])).rejects.toBeInstanceOf(AlreadyExistError)
-    expect(runner.concurrency.maxTs()).toBe(10n)
+    expect(runner.concurrency.timestamps.confirmMaxTs(0n)).toBe(10n)
     expect(await runner.lockedNames()).toEqual(['a'])
   })
 
@@ -266,7 +266,7 @@ describe('async commit', () => {
     const runner = new CommandRunner()
     await prewrite(runner, 5n, [put('b')])
     expect(await prewrite(runner, 5n, [put('a'), put('b'), put('c')], secondaries)).toEqual(written)
-    expect(runner.lock('a')?.useAsyncCommit).toBe(true)
+    expect(runner.lock('a')?.useAsyncCommit).toBe(false)
     expect(runner.lock('c')?.useAsyncCommit).toBe(false)
   })
 

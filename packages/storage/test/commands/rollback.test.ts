@@ -47,7 +47,7 @@ describe('cleanup', () => {
     await expect(cleanup(runner, at(100), at(110))).rejects.toBeInstanceOf(KeyIsLockedError)
     expect(await cleanup(runner, at(100), at(111))).toEqual({ commitTs: 0n })
     expect(await runner.history('a')).toEqual([`rollback@${at(100)}<${at(100)} protected`])
-    expect(runner.concurrency.maxTs()).toBe(at(100))
+    expect(runner.concurrency.timestamps.confirmMaxTs(0n)).toBe(at(100))
     expect(await cleanup(runner, at(100), 0n)).toEqual({ commitTs: 0n })
   })
 

@@ -151,9 +151,9 @@ describe('check txn status, row by row', () => {
     const runner = new CommandRunner()
     await runner.placeLock('p', { startTs })
     await check(runner, { callerStartTs: at(130), currentTs: at(120) })
-    expect(runner.concurrency.maxTs()).toBe(at(130))
+    expect(runner.concurrency.timestamps.confirmMaxTs(0n)).toBe(at(130))
     await check(runner, { callerStartTs: maxTimestamp, currentTs: at(140) })
-    expect(runner.concurrency.maxTs()).toBe(at(140))
+    expect(runner.concurrency.timestamps.confirmMaxTs(0n)).toBe(at(140))
   })
 
   it('persists the pushed min_commit_ts', async () => {
@@ -176,7 +176,7 @@ describe('check secondary locks', () => {
       type: 'locked',
       locks: [{ key: bytes('a') }, { key: bytes('b'), minCommitTs: 9n }],
     })
-    expect(runner.concurrency.maxTs()).toBe(startTs)
+    expect(runner.concurrency.timestamps.confirmMaxTs(0n)).toBe(startTs)
   })
 
   it('stops at the first key that determines the status', async () => {
