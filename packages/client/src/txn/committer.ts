@@ -140,10 +140,9 @@ export class Committer {
 
   async #getFastCommitOptions(scope: CallScope): Promise<FastCommitOptions> {
     const { asyncCommit = true, onePhaseCommit = true } = this.#options
-    const { isEnabled } = this.#env.fastCommitGate
     const fastCommit = {
-      asyncCommit: isEnabled && asyncCommit && this.#plan.fitsAsyncCommit,
-      onePhase: isEnabled && onePhaseCommit && this.#plan.fitsOnePhase,
+      asyncCommit: asyncCommit && this.#plan.fitsAsyncCommit,
+      onePhase: onePhaseCommit && this.#plan.fitsOnePhase,
     }
     if (!fastCommit.asyncCommit && !fastCommit.onePhase) return { ...fastCommit, minCommitTs: 0n }
     // For linearizability, the commit timestamp must exceed that of everything committed so far, on any store.

@@ -69,8 +69,8 @@ export class HeldLocks {
 
   /** Call it if the transaction reads at a later timestamp than its start. */
   checkWritesFrom(readTs: Timestamp): void {
-    this.#readTs = readTs
-    this.#raiseForUpdateTs(readTs)
+    assert(readTs >= this.#forUpdateTs, 'a snapshot must include every commit that the transaction has locked over')
+    this.#readTs = this.#forUpdateTs = readTs
   }
 
   /** Like `lock`, but neither reads the keys nor adds them to the buffer, which the caller must do before the commit. */

@@ -5,7 +5,7 @@ import type { CallScope } from '../call-scope.ts'
 import { txnCommands } from './commands.ts'
 import { managedLockTtlMs, splitBatches } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
-import { KeyLockedError } from './errors.ts'
+import { KeyLockedError, WriteConflictError } from './errors.ts'
 import { fetchTimestamp } from './fetch-timestamp.ts'
 import { extractKeyError } from './key-error.ts'
 import { type LockedValues, type Mutation, mustNotExist } from './mem-buffer.ts'
@@ -163,8 +163,19 @@ export class LockAcquisition {
     this.fairLocks.set(key, lockedWithConflictTs || requestedTs)
     if (lockedWithConflictTs === 0n) return
     this.#raiseForUpdateTs(lockedWithConflictTs)
-    // The conflicting commit timestamp may be one that PD has not allocated yet.
-    this.#raiseForUpdateTs(await fetchTimestamp(this.#env, scope))
+    await this.#advancePast(scope, key, lockedWithConflictTs)
+  }
+
+  /**
+   * Raises the for_update_ts to a new timestamp from PD that is not below `commitTs`, so that later snapshots see that
+   * commit. It may be ahead of PD if its client was faulty, or on TiKV after a read in the future.
+   */
+  async #advancePast(scope: CallScope, key: Uint8Array, commitTs: Timestamp): Promise<void> {
+    for (;;) {
+      const timestamp = await fetchTimestamp(this.#env, scope)
+      if (timestamp >= commitTs) return this.#raiseForUpdateTs(timestamp)
+      await scope.backoff('txn-lock-fast', new WriteConflictError(this.#txn.startTs, key, 0n, commitTs))
+    }
   }
 
   #raiseForUpdateTs(timestamp: Timestamp): void {
@@ -184,8 +195,7 @@ export class LockAcquisition {
 
     if (error.conflict !== undefined && !isWritten(keys[0]!)) {
       // A newer version of the key was committed. Retry with a newer for_update_ts to lock that version.
-      this.#raiseForUpdateTs(await fetchTimestamp(this.#env, scope))
-      return
+      return this.#advancePast(scope, keys[0]!.key, error.conflict.conflictCommitTs)
     }
 
     if (error.locked === undefined) throw extractKeyError(error, this.#txn.startTs)

@@ -63,8 +63,6 @@ export class Prewriter {
    * committed the transaction.
    */
   #mayHaveOnePhaseCommitted = false
-  /** True once a store has declined async commit or 1PC. */
-  #didFallBack = false
   /** The number of mutations whose prewrite a store has confirmed. None of them is in `#undetermined`. */
   #lockedCount = 0
   /** Positions of mutations that may be locked: they were sent, but no response has confirmed the outcome. */
@@ -121,7 +119,6 @@ export class Prewriter {
       assert(this.#undetermined.size === 0, 'a successful prewrite leaves no key undetermined')
     }
 
-    if (this.#didFallBack) this.#env.fastCommitGate.onFallback()
     if (this.#onePhaseCommitTs !== 0n) return { type: 'one-phase-committed', commitTs: this.#onePhaseCommitTs }
     if (this.#asyncCommit) return { type: 'async-committed', commitTs: this.#minCommitTs }
     return { type: 'locked', mayHaveOnePhaseCommitted: this.#mayHaveOnePhaseCommitted }
@@ -219,13 +216,10 @@ export class Prewriter {
       this.#onePhase = false
       this.#onePhaseCommitTs = onePcCommitTs
       if (onePcCommitTs !== 0n) return
-      this.#didFallBack = true
     }
     if (!this.#asyncCommit) return
-    if (minCommitTs === 0n) {
-      this.#asyncCommit = false
-      this.#didFallBack = true
-    } else if (minCommitTs > this.#minCommitTs) this.#minCommitTs = minCommitTs
+    if (minCommitTs === 0n) this.#asyncCommit = false
+    else if (minCommitTs > this.#minCommitTs) this.#minCommitTs = minCommitTs
   }
 
   async #resolveKeyErrors(scope: CallScope, errors: readonly kvrpcpb.KeyError[]): Promise<void> {

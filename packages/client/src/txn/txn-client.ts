@@ -18,7 +18,6 @@ import type { RegionRequests } from '../region-requests.ts'
 import { BackgroundTasks, type BackgroundTasksOptions, defaultBackgroundTasksOptions } from './background-tasks.ts'
 import type { BaseTransaction, TransactionOptions } from './base-transaction.ts'
 import { TransactionFinishedError } from './errors.ts'
-import { FastCommitGate } from './fast-commit-gate.ts'
 import { fetchTimestamp } from './fetch-timestamp.ts'
 import { Importer, type ImporterDeps, type ImportInput, type ImportOptions } from './importer.ts'
 import { isRetryableTxnError } from './key-error.ts'
@@ -141,7 +140,6 @@ export class TxnClient {
       lockResolver: new LockResolver({ regions, placementDriver, telemetry }, options.lockResolver),
       safePoints: new SafePointCache({ placementDriver, clock }),
       lockBackoff: new LockBackoff(clock),
-      fastCommitGate: new FastCommitGate({ clock }),
       localCommit: deps.localCommit,
       spansKeyspaces: deps.spansKeyspaces,
       background: new BackgroundTasks({ clock }, options.background),

@@ -4,7 +4,6 @@ import type { CallKind } from '../call-runner.ts'
 import type { CallScope } from '../call-scope.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import type { BackgroundTasks } from './background-tasks.ts'
-import type { FastCommitGate } from './fast-commit-gate.ts'
 import type { LocalCommit } from './local-commit.ts'
 import type { LockBackoff } from './lock-backoff.ts'
 import type { LockResolver } from './lock-resolver.ts'
@@ -30,7 +29,6 @@ export interface TxnEnv {
   /** True if keys include their keyspace prefix. */
   readonly spansKeyspaces?: boolean | undefined
   readonly safePoints: SafePointCache
-  readonly fastCommitGate: FastCommitGate
   readonly localCommit?: LocalCommit | undefined
   readonly background: BackgroundTasks
   /**
