@@ -260,18 +260,37 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'unbounded-max-ts',
     summary: 'a read at a future timestamp pushes later commit timestamps into the future, where no reader sees them',
-    file: 'storage/src/storage.ts',
-    find: 'createConcurrencyManager(deps)',
-    replacement: 'createConcurrencyManager()',
+    file: 'storage/src/timestamp-guard.ts',
+    find: 'timestamp <= this.#lastIssuedTs || this.#deps === undefined',
+    replacement: 'true',
     seedOptions: { features: ['future-reads'], only: true },
   },
   {
-    name: 'no-commit-wait',
-    summary:
-      'a read pushes a commit_ts slightly ahead of the TSO, and the commit is acknowledged before readers can see it',
-    file: 'storage/src/storage.ts',
-    find: 'command.commitWaitTs === undefined',
-    replacement: 'true',
+    name: 'future-push',
+    summary: "a reader pushes a lock's min_commit_ts into the future, and a one-phase commit follows it there",
+    file: 'storage/src/commands/txn-status.ts',
+    find: 'confirm(pushedPastTs)',
+    replacement: 'confirm(0n)',
+    extraChanges: [
+      { file: 'storage/src/commands/prewrite.ts', find: 'confirm(boundTs)', replacement: 'confirm(0n)' },
+      {
+        file: 'storage/src/commands/prewrite.ts',
+        find: 'isIssued(this.minCommitTs - 1n)',
+        replacement: 'isIssued(0n)',
+      },
+    ],
+    seedOptions: { features: ['future-reads'], only: true },
+  },
+  {
+    name: 'lock-over-future-version',
+    summary: "a fair lock is taken over another client's version in the future, and the transaction commits above it",
+    file: 'storage/src/commands/pessimistic-lock.ts',
+    find: 'confirm(conflictTs)',
+    replacement: 'confirm(0n)',
+    extraChanges: [
+      { file: 'client/src/txn/lock-acquisition.ts', find: 'timestamp >= commitTs', replacement: 'true' },
+      { file: 'client/src/txn/held-locks.ts', find: 'readTs >= this.#forUpdateTs', replacement: 'true' },
+    ],
     seedOptions: { features: ['future-reads'], only: true },
   },
   {
