@@ -17,6 +17,7 @@ import { type CallOutcome, toTrailers } from './call-status.ts'
 import { acceptedEncodings, decompressorFor } from './message-compression.ts'
 import { FrameReader, frameMessage } from './message-frames.ts'
 import { objectOverheadBytes, type PartialRequest, type RequestMemory } from './request-memory.ts'
+import { resetAfterResponse } from './stream-reset.ts'
 import type { UnreadResponses } from './unread-responses.ts'
 
 /** Called with an unexpected handler error, which indicates a bug. */
@@ -118,6 +119,7 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
       // The client has read all messages.
       this.#setUnreadBytes(0)
       stream.sendTrailers(toTrailers(this.#outcome ?? 'ok'))
+      resetAfterResponse(stream)
     })
     stream.on('close', () => this.#onStreamClosed())
     const timeout = this.#headers['grpc-timeout']
@@ -303,7 +305,10 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
     if (!this.canSend) return
     const { stream } = this
     if (stream.headersSent) stream.end()
-    else stream.respond({ ...responseHeaders, ...toTrailers(outcome) }, { endStream: true })
+    else {
+      stream.respond({ ...responseHeaders, ...toTrailers(outcome) }, { endStream: true })
+      resetAfterResponse(stream)
+    }
     // Discard anything that the client still sends.
     stream.resume()
   }
