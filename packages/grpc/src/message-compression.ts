@@ -7,10 +7,10 @@ import type { Decompress } from './message-frames.ts'
 export const acceptedEncodings = 'identity,deflate,gzip'
 
 /**
- * Returns the decompressor for a `grpc-encoding`. Decompression is synchronous to preserve message order; it takes
- * about as long as decoding the message.
+ * Returns the decompressor for a `grpc-encoding`, or `undefined` if it is not supported. Decompression is synchronous
+ * to preserve message order; it takes about as long as decoding the message.
  */
-export function decompressorFor(encoding: string | undefined): Decompress {
+export function decompressorFor(encoding: string | undefined): Decompress | undefined {
   switch (encoding) {
     case undefined:
     case 'identity':
@@ -20,9 +20,7 @@ export function decompressorFor(encoding: string | undefined): Decompress {
     case 'deflate':
       return unzipWith(inflateSync)
     default:
-      return () => {
-        throw new RpcStatusError(rpcStatus.unimplemented, `unsupported grpc-encoding: ${encoding}`)
-      }
+      return undefined
   }
 }
 

@@ -75,8 +75,8 @@ export class FrameReader {
   /**
    * Returns the next complete message, or `undefined` if there is none. A message that arrived in one chunk is a view
    * of the pushed bytes.
-   * @throws RpcStatusError RESOURCE_EXHAUSTED as soon as the length in the prefix exceeds the size limit; any error
-   * from `decompress`
+   * @throws RpcStatusError RESOURCE_EXHAUSTED as soon as the length in the prefix exceeds the size limit; INTERNAL
+   * if the prefix is invalid; any error from `decompress`
    */
   next(): Uint8Array | undefined {
     if (this.#frameBytes === 0) {
@@ -88,6 +88,7 @@ export class FrameReader {
     const bytes = this.#coalesce(end)
     const message = bytes.subarray(prefixBytes, end)
     const isCompressed = bytes[0] !== 0
+    if (bytes[0]! > 1) throw new RpcStatusError(rpcStatus.internal, `invalid compressed flag: ${bytes[0]}`)
     this.#head = bytes.length === end ? (this.#queuedChunks.shift() ?? emptyBuffer) : bytes.subarray(end)
     this.#byteCount -= end
     this.#frameBytes = 0

@@ -1,7 +1,9 @@
-import { type MethodBinding, RpcStatusError, rpcStatus } from '@stratakv/core'
+import type { IncomingHttpHeaders } from 'node:http2'
+import { type MethodBinding, type RpcStatusCode, RpcStatusError, rpcStatus } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
-import { toTrailers } from './call-status.ts'
-import type { IncomingCall, ServerContext } from './server-call.ts'
+import { decompressorFor } from './message-compression.ts'
+import { type IncomingCall, parseTimeout, type ServerContext } from './server-call.ts'
+import { respondWithStatus } from './server-response.ts'
 import { ServerStream } from './server-stream.ts'
 import { ServerUnary } from './server-unary.ts'
 
@@ -22,9 +24,11 @@ export function createMethodRouter(methods: readonly MethodBinding[], context: S
     stream.on('error', () => {})
     // A client may reset a stream right after opening it, and such a stream accepts no response.
     if (stream.closed || stream.destroyed) return
-    if (headers[':method'] !== 'POST') stream.respond({ ':status': 405 }, { endStream: true })
-    else if (!isGrpc(headers['content-type'])) stream.respond({ ':status': 415 }, { endStream: true })
-    else (routes.get(headers[':path']) ?? rejectUnknownMethod)(call)
+    const route = routes.get(headers[':path'])
+    const rejection = checkHeaders(headers, route !== undefined)
+    if (rejection === undefined) return route!(call)
+    const [httpStatus, status, message] = rejection
+    respondWithStatus(stream, new RpcStatusError(status, message), httpStatus)
   }
 }
 
@@ -42,7 +46,19 @@ function isGrpc(contentType: string | undefined): boolean {
   return contentType === 'application/grpc' || /^application\/grpc[+;]/.test(contentType ?? '')
 }
 
-function rejectUnknownMethod({ stream, headers }: IncomingCall): void {
-  const error = new RpcStatusError(rpcStatus.unimplemented, `unknown method ${headers[':path']}`)
-  stream.respond({ ':status': 200, 'content-type': 'application/grpc', ...toTrailers(error) }, { endStream: true })
+/** Returns how to reject a call, if at all. The statuses and the order of the checks are those of grpc-go. */
+function checkHeaders(
+  headers: IncomingHttpHeaders,
+  isKnownMethod: boolean,
+): readonly [httpStatus: number, status: RpcStatusCode, message: string] | undefined {
+  const { ':method': method, 'content-type': type, 'grpc-timeout': timeout, 'grpc-encoding': encoding } = headers
+  const timeoutMs = timeout === undefined ? Number.POSITIVE_INFINITY : parseTimeout(String(timeout))
+  if (!isGrpc(type)) return [415, rpcStatus.invalidArgument, `invalid content-type: ${type}`]
+  if (timeoutMs === undefined) return [400, rpcStatus.internal, `invalid grpc-timeout: ${timeout}`]
+  if (method !== 'POST') return [405, rpcStatus.internal, `invalid HTTP method: ${method}`]
+  if (timeoutMs === 0) return [200, rpcStatus.deadlineExceeded, 'the deadline has already passed']
+  if (!isKnownMethod) return [200, rpcStatus.unimplemented, `unknown method ${headers[':path']}`]
+  if (decompressorFor(encoding as string | undefined) === undefined)
+    return [200, rpcStatus.unimplemented, `unsupported grpc-encoding: ${encoding}`]
+  return undefined
 }

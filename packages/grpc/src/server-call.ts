@@ -1,4 +1,4 @@
-import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2'
+import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import {
   type Clock,
   FieldBudget,
@@ -13,11 +13,12 @@ import {
 import { errorMessage, overLimit } from '@stratakv/core/internal'
 import type { ActiveCalls } from './active-calls.ts'
 import type { CallScheduler } from './call-scheduler.ts'
-import { type CallOutcome, toTrailers } from './call-status.ts'
-import { acceptedEncodings, decompressorFor } from './message-compression.ts'
+import type { CallOutcome } from './call-status.ts'
+import { decompressorFor } from './message-compression.ts'
 import { FrameReader, frameMessage } from './message-frames.ts'
+import { nodeHttp2 } from './node-modules.ts'
 import { objectOverheadBytes, type PartialRequest, type RequestMemory } from './request-memory.ts'
-import { resetAfterResponse } from './stream-reset.ts'
+import { respondWithStatus, responseHeaders, sendStatus } from './server-response.ts'
 import type { UnreadResponses } from './unread-responses.ts'
 
 /** Called with an unexpected handler error, which indicates a bug. */
@@ -36,19 +37,13 @@ export interface ServerContext {
   readonly onCallFailed?: ((error: RpcStatusError) => void) | undefined
 }
 
-/** An incoming call. */
+/** An incoming call. A `ServerCall` requires that the router has checked its headers. */
 export interface IncomingCall {
   readonly stream: ServerHttp2Stream
   readonly headers: IncomingHttpHeaders
   /** `address:port` of the client (the gRPC peer, not a Raft peer). */
   readonly peer: string
   readonly identity: string | undefined
-}
-
-const responseHeaders: OutgoingHttpHeaders = {
-  ':status': 200,
-  'content-type': 'application/grpc',
-  'grpc-accept-encoding': acceptedEncodings,
 }
 
 /**
@@ -93,7 +88,7 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
     this.stream = stream
     this.reader = new FrameReader(
       context.maxReceiveBytes,
-      decompressorFor(headers['grpc-encoding'] as string | undefined),
+      decompressorFor(headers['grpc-encoding'] as string | undefined)!,
     )
     this.#headers = headers
   }
@@ -114,16 +109,18 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
       this.reader.push(chunk)
       this.processBufferedData()
     })
-    stream.on('end', () => this.runOrFail(() => this.handleHalfClose()))
+    stream.on('end', () => {
+      // Node also emits `end` after a reset or a lost connection, when the requests may be incomplete.
+      if (this.canSend) this.runOrFail(() => this.handleHalfClose())
+    })
     stream.on('wantTrailers', () => {
       // The client has read all messages.
       this.#setUnreadBytes(0)
-      stream.sendTrailers(toTrailers(this.#outcome ?? 'ok'))
-      resetAfterResponse(stream)
+      sendStatus(stream, this.#outcome ?? 'ok')
     })
     stream.on('close', () => this.#onStreamClosed())
     const timeout = this.#headers['grpc-timeout']
-    if (timeout !== undefined) this.#startDeadline(String(timeout))
+    if (timeout !== undefined) this.#startDeadline(parseTimeout(String(timeout))!)
   }
 
   setBusy(isBusy: boolean): void {
@@ -304,13 +301,9 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
     if (outcome !== 'ok') this.context.onCallFailed?.(outcome)
     if (!this.canSend) return
     const { stream } = this
-    if (stream.headersSent) stream.end()
-    else {
-      stream.respond({ ...responseHeaders, ...toTrailers(outcome) }, { endStream: true })
-      resetAfterResponse(stream)
-    }
     // Discard anything that the client still sends.
-    stream.resume()
+    if (stream.headersSent) stream.end().resume()
+    else respondWithStatus(stream, outcome)
   }
 
   /** Reports to `UnreadResponses` how many response bytes the client has read since the previous update. */
@@ -353,25 +346,19 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
     this.#abortController?.abort()
   }
 
-  #startDeadline(timeout: string): void {
-    const timeoutMs = parseTimeout(timeout)
-    if (timeoutMs === undefined) {
-      this.finish(new RpcStatusError(rpcStatus.internal, `invalid grpc-timeout: ${timeout}`))
-      return
-    }
+  #startDeadline(timeoutMs: number): void {
     this.#deadlineTimer = this.context.clock.after(timeoutMs, () => {
+      // The status would wait behind the messages that the client has not read.
+      if (this.stream.writableLength > 0) this.stream.close(nodeHttp2().constants.NGHTTP2_CANCEL)
       this.finish(new RpcStatusError(rpcStatus.deadlineExceeded, `no response within ${timeoutMs} ms`))
       this.#abortHandler()
     })
   }
 }
 
-/**
- * The error for a call that must have exactly one request message but has none or several. The gRPC protocol specifies
- * UNIMPLEMENTED for this case.
- */
+/** The error for a call that must have exactly one request message but has none or several. INTERNAL, as in grpc-go. */
 export function requestCountError(): RpcStatusError {
-  return new RpcStatusError(rpcStatus.unimplemented, 'the method expects exactly one request message')
+  return new RpcStatusError(rpcStatus.internal, 'the method expects exactly one request message')
 }
 
 /** The outcome of a call whose client has disconnected. It is never sent. */
@@ -380,7 +367,7 @@ const clientDisconnectedError = new RpcStatusError(rpcStatus.cancelled, 'the cli
 const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 }
 
 /** Parses a `grpc-timeout` (up to 8 digits and a unit) into milliseconds. */
-function parseTimeout(text: string): number | undefined {
+export function parseTimeout(text: string): number | undefined {
   const [, digits, unit] = /^(\d{1,8})([HMSmun])$/.exec(text) ?? []
   return unit === undefined ? undefined : Number(digits) * unitMs[unit]!
 }

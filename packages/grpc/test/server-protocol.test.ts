@@ -256,13 +256,13 @@ describe('requests', () => {
     const { session } = await start()
     const two = Buffer.concat([frame('x'), frame('y')])
     for (const parts of [[], [frame('x').subarray(0, 3)], [two]]) {
-      expect((await call(session, 'Echo', parts)).status).toBe(String(rpcStatus.unimplemented))
+      expect((await call(session, 'Echo', parts)).status).toBe(String(rpcStatus.internal))
     }
     for (const parts of [[], [two]]) {
       const last = await call(session, 'Count', parts)
-      expect(last.status).toBe(String(rpcStatus.unimplemented))
+      expect(last.status).toBe(String(rpcStatus.internal))
     }
-    expect((await call(session, 'Never', [frame('x'), frame('y')])).status).toBe(String(rpcStatus.unimplemented))
+    expect((await call(session, 'Never', [frame('x'), frame('y')])).status).toBe(String(rpcStatus.internal))
   })
 })
 
