@@ -11,10 +11,16 @@ check_unused() { node tools/run.mjs knip --config tools/knip.jsonc --no-progress
 check_seeds() { npx vitest run --mode seeds; }
 check_low-risk() { npx vitest run --mode low-risk; }
 check_raft-scenarios() { node conformance/dist/raft-scenarios/main.js; }
+# New seeds, each with a random combination of features, for SIM_SECONDS in each mode. A failure prints its replay command.
 check_sim() {
-  node sim/dist/main.js --kept && node sim/dist/main.js --seed 1 --seeds 30 && node sim/dist/main.js --kv --seed 1 --seeds 20 &&
-    node sim/dist/main.js --lasting --seed 1 --seeds 5 --minutes 6
+  local mode result=0
+  for mode in '' --kv --lasting; do
+    # shellcheck disable=SC2086
+    node sim/dist/main.js $mode --seconds "${SIM_SECONDS:-300}" --keep-going || result=1
+  done
+  return "$result"
 }
+check_planted-bugs() { node sim/dist/main.js --bugs; }
 check_fuzz() { node --conditions=stratakv-source --import ./test/run-typescript.mjs fuzz/src/main.ts --runs 2000 --seed 1; }
 check_chaos() {
   command -v go >/dev/null || return 77
@@ -92,7 +98,7 @@ overlap() {
   cat "$report/background"
 }
 
-suite_nightly() { overlap 'chaos power clients tidb' 'sim seeds raft-scenarios fuzz strict'; }
+suite_nightly() { overlap 'chaos power clients tidb' 'sim planted-bugs seeds raft-scenarios fuzz strict'; }
 
 suite_release() {
   run_steps native
