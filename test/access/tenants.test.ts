@@ -267,7 +267,7 @@ describe('a tenant cannot', () => {
       key,
       value: key,
     })
-    expect(regionError?.serverIsBusy?.reason).toContain('has not been split')
+    expect(regionError?.readIndexNotReady?.reason).toContain('has not been split')
     await cluster.grant('stranger', '')
   })
 })
@@ -312,8 +312,10 @@ it('keeps a reader from making a key unwritable, or a committed transaction unre
       rollbackIfNotExist: true,
     }),
   ]
-  for (const { error } of await rollBack(key, 2n ** 63n)) expect(error?.abort).toContain('is in the future')
-  for (const { error } of await rollBack(long, await cluster.timestamp())) expect(error?.abort).toMatch(/large/i)
+  for (const { error, regionError } of await rollBack(key, 2n ** 63n))
+    expect(error?.abort ?? regionError?.message).toContain('is in the future')
+  for (const { error, regionError } of await rollBack(long, await cluster.timestamp()))
+    expect(error?.abort ?? regionError?.message).toMatch(/large/i)
 
   const { startVersion } = await prewrite('write', [key, secondary], { minCommitTs: 1n })
   const commitVersion = await cluster.timestamp()

@@ -176,6 +176,8 @@ describe('a faulty client cannot', () => {
     const commitVersion = second + composeTimestamp(100, 0)
     await prewrite(world, first)
     await commit(world, first, commitVersion)
+    expect((await prewrite(world, second, { skipConstraintCheck: true })).regionError).toBeDefined()
+    await world.clock.advance(200)
     await prewrite(world, second, { skipConstraintCheck: true })
     expect((await commit(world, second, commitVersion)).error?.commitTsExpired).toBeDefined()
     expect((await commit(world, second)).error).toBeUndefined()
@@ -219,7 +221,7 @@ describe('a faulty client cannot', () => {
       for (let turn = 0; turn < delay; turn++) await undefined
       const { regionError } = await commit(world, startVersion, commitVersion)
       await world.settle(deleted)
-      outcomes.add(regionError?.serverIsBusy?.reason ?? '')
+      outcomes.add(regionError?.readIndexNotReady?.reason ?? '')
       expect(await world.history(key)).toEqual({ lock: undefined, writes: [], values: [] })
     }
     expect(outcomes).toContain('a range that contains the key is being deleted')

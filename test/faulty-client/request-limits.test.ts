@@ -85,11 +85,21 @@ describe('a timestamp in the future', () => {
     expect(error?.abort).toContain('is in the future')
   })
 
+  it('is a region error in KvCheckSecondaryLocks, because client-go takes a key error there for a rollback', async () => {
+    await using world = await wireNode()
+    const response = await world.send('kvCheckSecondaryLocks', {
+      keys: [key],
+      startVersion: (await world.now()) + hour,
+    })
+    expect(response.regionError?.message).toContain('is in the future')
+    expect(response.error).toBeUndefined()
+  })
+
   it("is retried while PD is unreachable, and accepted if PD's clock has jumped", async () => {
     await using world = await wireNode()
     Object.assign(world.link, { isDown: true, pdClockOffsetMs: 3_600_000 })
     const startVersion = await world.now()
-    expect((await lock(world, key, startVersion)).regionError?.maxTimestampNotSynced).toBeDefined()
+    expect((await lock(world, key, startVersion)).regionError?.readIndexNotReady).toBeDefined()
     world.link.isDown = false
     await world.clock.advance(1000)
     await lock(world, key, startVersion)

@@ -1,6 +1,7 @@
 import assert from 'node:assert'
 import { tenantFeedHeader } from '@stratakv/cluster-records'
 import {
+  type Clock,
   type Counter,
   chain,
   type HttpRoute,
@@ -11,6 +12,7 @@ import {
   type RpcStream,
   rpcStatus,
   StrataError,
+  sleep,
   textResponse,
   type UnaryHandler,
 } from '@stratakv/core'
@@ -34,6 +36,7 @@ import { judge, type Rule, roleDenial, type Verdict } from './rules/rule.ts'
 export const probeService = 'stratakv.AccessControl'
 
 export interface GateDeps {
+  readonly clock: Clock
   readonly policy: PolicyCache
   readonly audit: AuditLog
   readonly regions: RegionOwners
@@ -186,7 +189,10 @@ export class Gate {
     if (rule?.roles === 'anyone') return handle(request, call)
     const caller = this.#caller(call)
     const verdict = this.#decide(operation, rule, request, call, caller) as Verdict<Req, Res>
-    if (verdict !== undefined && 'response' in verdict) return verdict.response
+    if (verdict !== undefined && 'response' in verdict) {
+      const { response, delayMs } = verdict
+      return delayMs === undefined ? response : sleep(this.#deps.clock, delayMs).then(() => response)
+    }
     if (verdict !== undefined && 'denial' in verdict) return reject(denialMessage(call, operation, verdict.denial))
     const response = handle(verdict === undefined ? request : verdict.request, call)
     return caller.isConfined ? chain(response, (value) => this.#mask(rule, value, caller) as Res) : response

@@ -148,7 +148,7 @@ describe('common RPC checks', () => {
     await pd.close()
     expect(await statusOf(call(pdMethods.allocID, AllocIDRequest.create({ header })))).toEqual([
       rpcStatus.unavailable,
-      'not leader',
+      'this PD member is not leader',
     ])
   })
 })

@@ -163,6 +163,6 @@ describe('the timestamp stream', () => {
     await pd.close()
     stream.send(request(1))
     const { status, message } = failure(stream.outcome())
-    expect([status, message]).toEqual([rpcStatus.unavailable, 'not leader'])
+    expect([status, message]).toEqual([rpcStatus.unavailable, 'this PD member is not leader'])
   })
 })

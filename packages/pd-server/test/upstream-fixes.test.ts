@@ -3,7 +3,7 @@ import { PdNotLeaderError } from '@stratakv/pd-server'
 import { pdServices } from '@stratakv/pd-server/service'
 import { pdMethods } from '@stratakv/proto'
 import { Buckets } from '@stratakv/proto/metapb'
-import { BatchScanRegionsRequest, ErrorType, GetMembersRequest, RequestHeader } from '@stratakv/proto/pdpb'
+import { BatchScanRegionsRequest, GetMembersRequest, RequestHeader } from '@stratakv/proto/pdpb'
 import { describe, expect, it } from 'vitest'
 import { call, openStream } from './loopback.ts'
 import { MemberGroup } from './member-group.ts'
@@ -116,12 +116,9 @@ describe('members', () => {
   it('a PD member that has no cluster ID yet returns an error instead of cluster ID 0', async () => {
     const { machines, clock, servers, join } = new MemberGroup(1)
     await machines[0]!.start()
-    const { header } = await inProcessRpc({ clock }, servers).unary(
-      join[0]!,
-      pdMethods.getMembers,
-      GetMembersRequest.create(),
-    )
-    expect(header?.error?.type).toBe(ErrorType.NOT_BOOTSTRAPPED)
+    const getMembers = async () =>
+      inProcessRpc({ clock }, servers).unary(join[0]!, pdMethods.getMembers, GetMembersRequest.create())
+    await expect(getMembers()).rejects.toThrow('this member has not joined a cluster yet')
   })
 
   it('a deposed PD leader discards its TSO and ID windows, and serves again when it is re-elected', async () => {

@@ -1,4 +1,4 @@
-import { composeTimestamp, emptyBytes, MaxTimestampNotSyncedError, type Timestamp } from '@stratakv/core'
+import { composeTimestamp, emptyBytes, ReadIndexNotReadyError, type Timestamp } from '@stratakv/core'
 import { MvccWriteConflictError } from '@stratakv/mvcc'
 import { internalsOf } from '@stratakv/server/internal'
 import {
@@ -173,7 +173,7 @@ describe.each<[string, (ts: Timestamp) => Promise<unknown>]>([
     const startTs = await now()
     const fields = { forUpdateTs: startTs, ...commitMode }
     await write(await ahead(100))
-    await expect(prewrite(startTs, fields)).rejects.toThrow(MaxTimestampNotSyncedError)
+    await expect(prewrite(startTs, fields)).rejects.toThrow(ReadIndexNotReadyError)
 
     await world.clock.advance(200)
     const { onePhaseCommitTs, minCommitTs } = await prewrite(startTs, fields)
@@ -205,7 +205,7 @@ describe('a store that cannot reach PD', () => {
   it.each(fastCommitModes)('rejects any other prewrite with %j, instead of falling back', async (commitMode) => {
     const startTs = await now()
     await get(await now())
-    await expect(prewrite(startTs, commitMode)).rejects.toThrow(MaxTimestampNotSyncedError)
+    await expect(prewrite(startTs, commitMode)).rejects.toThrow(ReadIndexNotReadyError)
     expect(await get(await now())).toBeUndefined()
 
     world.link.isDown = false

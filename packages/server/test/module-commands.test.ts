@@ -7,6 +7,7 @@ import {
   type MethodDefinition,
   RpcStatusError,
   rpcStatus,
+  ServerIsBusyError,
   sleep,
   systemClock,
   systemRandom,
@@ -43,7 +44,10 @@ async function start(setup: (node: ModuleContext) => unknown, apiVersion: 1 | 2 
       stream.write(BatchCommandsRequest.create({ requests, requestIds: [...requests.keys()] }))
       stream.halfClose()
     })
-  return { node, remote, pd, address, batch }
+  /** Sends an empty request. */
+  const call = <Req, Res>(method: MethodDefinition<Req, Res>) =>
+    rpc.unary(address, method, method.request.decode(emptyBytes))
+  return { node, remote, pd, address, batch, call }
 }
 
 describe('a rejection', () => {
@@ -98,11 +102,27 @@ describe('a rejection', () => {
     const withRegionError = responses
       .filter(({ cmd }) => Reflect.get(cmd!.value, 'regionError'))
       .map(({ cmd }) => cmd!.case)
-    expect(withRegionError.sort()).toEqual(['commit', 'rawBatchGet', 'rawBatchScan', 'rawScan'])
+    expect(withRegionError.sort()).toEqual(['checkSecondaryLocks', 'commit', 'rawBatchGet', 'rawBatchScan', 'rawScan'])
     const value = PrewriteRequest.create({ context: Context.create({ isRetryRequest: true }) })
     expect(await batch([{ cmd: { case: 'prewrite', value } }])).toMatchObject([
       { cmd: { value: { errors: [], regionError: {} } } },
     ])
+  })
+
+  it('fails a unary call whose error field client-go ignores', async () => {
+    const { call } = await start(({ intercept }) =>
+      intercept({ portCommand: () => (_, call) => call.reject('frozen') }),
+    )
+    await expect(call(tikvMethods.rawChecksum)).rejects.toMatchObject({ status: rpcStatus.permissionDenied })
+    await expect(call(tikvMethods.kvCheckSecondaryLocks)).rejects.toMatchObject({ status: rpcStatus.permissionDenied })
+  })
+
+  it('is never a region error for UnsafeDestroyRange, which client-go would take for a success', async () => {
+    const { call } = await start(({ intercept }) =>
+      intercept({ unsafeDestroyRange: () => () => Promise.reject(new ServerIsBusyError('too many')) }),
+    )
+    const response = await call(tikvMethods.unsafeDestroyRange)
+    expect(response).toEqual({ regionError: undefined, error: 'server is busy: too many' })
   })
 
   it('does not hide that an earlier attempt may have committed', async () => {

@@ -1,12 +1,6 @@
-import {
-  type Clock,
-  type Instant,
-  type PlacementDriver,
-  ServerIsBusyError,
-  type Timer,
-  type Timestamp,
-} from '@stratakv/core'
+import type { Clock, Instant, PlacementDriver, Timer, Timestamp } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
+import { retryLaterError } from './errors.ts'
 
 export interface BatchTsoProviderDeps {
   readonly clock: Clock
@@ -92,7 +86,7 @@ export class BatchTsoProvider {
 
   /**
    * Resolves when there are new timestamps. Other callers may take them first, so the caller must check again.
-   * @throws ServerIsBusyError if the request to PD fails or times out
+   * @throws RegionError if the request to PD fails or times out
    */
   async refill(): Promise<void> {
     this.#waitingCount++
@@ -112,7 +106,7 @@ export class BatchTsoProvider {
   #startFetch(): Promise<void> {
     let timer: Timer | undefined
     const timeout = new Promise<never>((_, reject) => {
-      timer = this.#deps.clock.after(requestTimeoutMs, () => reject(new ServerIsBusyError(unavailableMessage)))
+      timer = this.#deps.clock.after(requestTimeoutMs, () => reject(retryLaterError(0, unavailableMessage)))
     })
     // A response that arrives after the timeout is ignored, because a newer batch may have been fetched by then.
     this.#fetch = Promise.race([this.#request(), timeout])
@@ -135,11 +129,11 @@ export class BatchTsoProvider {
       const count = this.#neededCount()
       const last = await this.#deps.placementDriver.timestamps(count).catch(() => {
         // The original error is dropped: other components call PD more often and already report its failures.
-        throw new ServerIsBusyError(unavailableMessage)
+        throw retryLaterError(0, unavailableMessage)
       })
       if (last >= this.#next) return { count, last }
     }
-    throw new ServerIsBusyError(unavailableMessage)
+    throw retryLaterError(0, unavailableMessage)
   }
 
   /** The number of timestamps needed for `allocAheadMs` at the rate since the last fetch. */

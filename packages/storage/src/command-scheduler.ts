@@ -29,7 +29,7 @@ import type {
 } from './command-scheduler-options.ts'
 import type { KeyGuard } from './concurrency-manager.ts'
 import { Deadlines } from './deadlines.ts'
-import { commandCancelledError } from './errors.ts'
+import { commandCancelledError, retryLaterError } from './errors.ts'
 import { createLatches, type Latches, type LatchTicket } from './latches.ts'
 import { beginLockRemoval, wakeUpWaiters } from './lock-release.ts'
 import { createWriteTimerFactory, type WriteTimer } from './raft-metrics.ts'
@@ -525,7 +525,7 @@ export class CommandScheduler {
   #write<R>(task: Task<R>, result: WriteResult<R>): void {
     if (this.#failIfCancelled(task)) return
     if (task.readPeriod !== undefined && this.#deletionFence.conflicts(task.readPeriod, task.latchKeys)) {
-      this.#fail(task, new ServerIsBusyError('a range that contains the key is being deleted'))
+      this.#fail(task, retryLaterError(task.job.kv.regionId, 'a range that contains the key is being deleted'))
       return
     }
 

@@ -1,3 +1,4 @@
+import { ReadIndexNotReadyError, type RegionError, type RegionId } from '@stratakv/core'
 import { overLimit, toHex } from '@stratakv/core/internal'
 import { StorageError } from './storage-error.ts'
 
@@ -29,6 +30,15 @@ export function responseTooLargeError(limitBytes: number): StorageError {
       `the response exceeds ${limitBytes} bytes: request fewer keys at a time`,
     ),
   )
+}
+
+/**
+ * The error for a temporary condition in which TiKV would serve the request. All of TiKV's clients retry it with backoff,
+ * whereas client-rust does not retry ServerIsBusy or MaxTimestampNotSynced.
+ * @param regionId 0 if it is unknown
+ */
+export function retryLaterError(regionId: RegionId, reason: string): RegionError {
+  return new ReadIndexNotReadyError(regionId, reason)
 }
 
 export function commandCancelledError(command: string): StorageError {

@@ -1,5 +1,6 @@
 import { backupMarkRecords, builtInGcServiceId } from '@stratakv/cluster-records'
-import { type ClusterRecords, type KeyRange, type PlacementDriver, ServerIsBusyError } from '@stratakv/core'
+import type { ClusterRecords, KeyRange, PlacementDriver } from '@stratakv/core'
+import { retryLaterError } from './errors.ts'
 import type { GuardedDeletion } from './range-deletes.ts'
 
 /** Where a store finds those who may still read the old versions of a range. */
@@ -17,7 +18,7 @@ const garbageCollectors = ['gc_worker', builtInGcServiceId]
 
 /**
  * True if a watch, a backup or another service may need the versions that `deletion` would destroy.
- * @throws ServerIsBusyError if PD is unavailable, or the record of a backup is malformed
+ * @throws RegionError if PD is unavailable, or the record of a backup is malformed
  */
 export async function isHistoryNeeded(readers: HistoryReaders, deletion: GuardedDeletion): Promise<boolean> {
   // Every store gets its own UnsafeDestroyRange, and all must decide alike.
@@ -27,7 +28,7 @@ export async function isHistoryNeeded(readers: HistoryReaders, deletion: Guarded
     if (await hasBackup(readers)) return true
     return (await readers.safePointServices()).some((id) => !garbageCollectors.includes(id))
   } catch (cause) {
-    throw new ServerIsBusyError(`failed to find out from PD whether a backup needs the range: ${String(cause)}`)
+    throw retryLaterError(0, `failed to find out from PD whether a backup needs the range: ${String(cause)}`)
   }
 }
 

@@ -26,6 +26,8 @@ export interface MaxTsSyncDeps {
 const retryIntervalMs = 500
 /** Longer than an election in PD, during which no other store could get a timestamp either. */
 const resignAfterMs = 10_000
+/** Below the request timeout of client-rust. */
+const maxWaitMs = 1000
 
 /**
  * Raises `max_ts` above all earlier reads of a region when this store becomes its leader. Those reads were served by
@@ -82,6 +84,19 @@ export class MaxTsSync implements RegionObserver {
   /** The term in which this store leads the region; `undefined` when it does not, or when the region is not synced yet. */
   syncedTerm(id: RegionId): Term | undefined {
     return this.#pending.has(id) ? undefined : this.#leaderTerms.get(id)
+  }
+
+  /** Like {@link syncedTerm}, after waiting up to a second for the timestamp that the region needs. */
+  async awaitSyncedTerm(id: RegionId): Promise<Term | undefined> {
+    if (!this.#pending.has(id)) return this.syncedTerm(id)
+    await new Promise<void>((resolve) => {
+      const timer = this.#deps.clock.after(maxWaitMs, resolve)
+      void this.#attempt.then(() => {
+        timer.cancel()
+        resolve()
+      })
+    })
+    return this.syncedTerm(id)
   }
 
   /**

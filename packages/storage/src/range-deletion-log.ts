@@ -12,12 +12,12 @@ import {
   maxTimestamp,
   type PlacementDriver,
   RegionError,
-  ServerIsBusyError,
   type StoreId,
   type Timer,
   type Timestamp,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
+import { retryLaterError } from './errors.ts'
 import { StorageError } from './storage-error.ts'
 
 /*
@@ -135,7 +135,7 @@ export class RangeDeletionLog {
    * until the store restarts or is removed.
    * @param range user keys; an empty end is unbounded
    * @param deleteRange must pass its argument on as `ExecuteOptions.onLateOutcome`
-   * @throws ServerIsBusyError if PD is unavailable, in which case nothing is deleted; or the error of `deleteRange`
+   * @throws RegionError if PD is unavailable, in which case nothing is deleted; or the error of `deleteRange`
    */
   async record(
     range: KeyRange,
@@ -149,7 +149,7 @@ export class RangeDeletionLog {
       this.#running.delete(deletion)
       // PD may have stored it nevertheless.
       this.#scheduleRetry()
-      throw new ServerIsBusyError(`failed to record the range deletion in PD: ${String(cause)}`)
+      throw retryLaterError(0, `failed to record the range deletion in PD: ${String(cause)}`)
     }
     try {
       await deleteRange((error) => void this.#end(deletion, error))

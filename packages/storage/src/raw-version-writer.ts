@@ -1,13 +1,13 @@
 import {
   type Kv,
   type KvContext,
-  MaxTimestampNotSyncedError,
   type Modify,
   type RawVersionFormat,
   RegionError,
   WriteOutcomeUnknownError,
   type WriteStage,
 } from '@stratakv/core'
+import { retryLaterError } from './errors.ts'
 import type { MaxTsSync } from './max-ts-sync.ts'
 import type { RawWriteTracker } from './raw-write-tracker.ts'
 
@@ -38,13 +38,13 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
   /**
    * Like `Kv.write`, but appends one newly allocated timestamp to the key of every put. The keys must come from
    * `ApiVersion.encodeRawKey`.
-   * @throws MaxTimestampNotSyncedError, or ServerIsBusyError if no timestamp is available. Nothing is written in either
-   * case
+   * @throws RegionError if PD provides no timestamp, in which case nothing is written
    */
   async write(context: KvContext, changes: readonly Modify[], onStage?: (stage: WriteStage) => void): Promise<void> {
     const { kv, format, inFlight, maxTsSync } = this.#deps
     const { regionId } = context
-    const term = maxTsSync.syncedTerm(regionId)
+    // A new leader waits for its timestamp, because TiKV 6.1 would serve the write.
+    const term = maxTsSync.syncedTerm(regionId) ?? (await maxTsSync.awaitSyncedTerm(regionId))
     if (term === undefined) throw await this.#notSyncedError(context)
 
     const timestamp = inFlight.begin(regionId)
@@ -77,7 +77,7 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
   async #notSyncedError(context: KvContext): Promise<Error> {
     const snapshot = await this.#deps.kv.snapshot({ ...context, replicaRead: false })
     snapshot.release()
-    return new MaxTimestampNotSyncedError(context.regionId)
+    return retryLaterError(context.regionId, 'the store cannot reach PD')
   }
 }
 

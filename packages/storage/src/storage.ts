@@ -7,7 +7,6 @@ import {
   type ColumnFamily,
   KiB,
   type Kv,
-  MaxTimestampNotSyncedError,
   type MaybePromise,
   MiB,
   type PlacementDriver,
@@ -35,6 +34,7 @@ import {
   pessimisticLockCommand,
 } from './commands/pessimistic-lock.ts'
 import { type ConcurrencyManager, createConcurrencyManager } from './concurrency-manager.ts'
+import { retryLaterError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
 import { resolveExpiredLocks } from './expired-locks.ts'
 import { MaxTsSync } from './max-ts-sync.ts'
@@ -219,8 +219,8 @@ export class Storage {
   /**
    * The observer that must be notified of the regions that this store leads. Until a region has been reported and PD
    * has returned a timestamp for it, its async-commit and one-phase prewrites are rejected with
-   * MaxTimestampNotSyncedError, as are versioned raw writes. A two-phase prewrite fetches a timestamp itself, and is
-   * rejected only if that fails. All other requests are served.
+   * MaxTimestampNotSyncedError. Two-phase prewrites and versioned raw writes wait for a timestamp, and are rejected
+   * only if PD does not respond. All other requests are served.
    */
   get observer(): RegionObserver {
     return this.#maxTsSync
@@ -263,7 +263,8 @@ export class Storage {
   /** Afterwards, a key of the region can commit at or below `timestamp` only if its lock is already visible. */
   async #closeTimestamp(regionId: RegionId, timestamp: Timestamp): Promise<void> {
     const { timestamps, prewrites } = this.concurrency
-    if ((await timestamps.confirm(timestamp)) !== 'valid') throw new MaxTimestampNotSyncedError(regionId)
+    if ((await timestamps.confirm(timestamp)) !== 'valid')
+      throw retryLaterError(regionId, 'PD has not confirmed the timestamp of the backup')
     await prewrites.awaitBelow(regionId, timestamp)
   }
 

@@ -1,6 +1,7 @@
 import {
   FileIoError,
   MaxTimestampNotSyncedError,
+  ReadIndexNotReadyError,
   StoreDiskFullError,
   type Timestamp,
   WriteOutcomeUnknownError,
@@ -54,7 +55,7 @@ describe('a region that the store has just become leader of', () => {
   it('accepts no two-phase prewrite without PD, because it could be committed below a backup', async () => {
     const { storage, clock } = unsynced(() => new Promise(() => {}))
     const twoPhase = clock.settle(prewrite(storage, 5n, { tryOnePhase: false }), 1000)
-    await expect(twoPhase).rejects.toBeInstanceOf(MaxTimestampNotSyncedError)
+    await expect(twoPhase).rejects.toBeInstanceOf(ReadIndexNotReadyError)
   })
 
   it('does not take the bound of a two-phase commit from a request that was already in flight', async () => {

@@ -4,7 +4,7 @@ import {
   composeTimestamp,
   maxTimestamp,
   NotLeaderError,
-  ServerIsBusyError,
+  ReadIndexNotReadyError,
   type StoreMeta,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
@@ -106,7 +106,7 @@ describe('the range deletion log', () => {
     const pd = createPd()
     const log = await pd.start(1, true)
     pd.isDown = true
-    await expect(log.record(range, () => expect.unreachable())).rejects.toThrow(ServerIsBusyError)
+    await expect(log.record(range, () => expect.unreachable())).rejects.toThrow(ReadIndexNotReadyError)
   })
 
   it('is incomplete before an upgrade, and before the end of a downgrade', async () => {

@@ -1,4 +1,4 @@
-import { MaxTimestampNotSyncedError, NotLeaderError, type Timestamp, WriteOutcomeUnknownError } from '@stratakv/core'
+import { NotLeaderError, ReadIndexNotReadyError, type Timestamp, WriteOutcomeUnknownError } from '@stratakv/core'
 import { splitTs } from '@stratakv/mvcc'
 import { describe, expect, it } from 'vitest'
 import { bytes, type MemoryKv, memoryKv, wholeRegion } from './memory-kv.ts'
@@ -35,15 +35,13 @@ describe('versions of raw keys', () => {
     expect([first! < second!, second! < third!]).toEqual([true, true])
   })
 
-  it('a new leader rejects raw writes until it has a fresh timestamp, and then writes versions above those of earlier leaders', async () => {
+  it('a new leader delays raw writes until it has a fresh timestamp, and then writes versions above those of earlier leaders', async () => {
     const placementDriver = countedTimestamps()
     const { storage, kv, at } = await rawFixture(v2, {}, { placementDriver })
     const put = () => storage.raw.put({ ...at('a'), value: bytes('1') })
     await put()
     const ofOthers = await placementDriver.timestamps(1000)
     storage.observer.onBecomeLeader?.(wholeRegion, 7, false)
-    await expect(put()).rejects.toThrow(MaxTimestampNotSyncedError)
-    await storage.awaitMaxTsSync()
     await put()
     expect(timestampsOf(kv)[1]! > ofOthers).toBe(true)
   })
@@ -55,8 +53,6 @@ describe('versions of raw keys', () => {
     await put()
     const ofSource = await placementDriver.timestamps(1000)
     storage.observer.onRegionChange?.({ type: 'merge', region: wholeRegion, source: { ...wholeRegion, id: 9 } })
-    await expect(put()).rejects.toThrow(MaxTimestampNotSyncedError)
-    await storage.awaitMaxTsSync()
     await put()
     expect(timestampsOf(kv)[1]).toBeGreaterThan(ofSource)
   })
@@ -65,7 +61,7 @@ describe('versions of raw keys', () => {
     const { storage, kv, at } = await rawFixture(v2)
     storage.observer.onLoseLeadership?.(wholeRegion)
     const put = () => storage.raw.put({ ...at('a'), value: bytes('1') })
-    await expect(put()).rejects.toThrow(MaxTimestampNotSyncedError)
+    await expect(put()).rejects.toThrow(ReadIndexNotReadyError)
     kv.snapshot = () => {
       throw new NotLeaderError(1, undefined)
     }

@@ -52,7 +52,7 @@ export function createCommandRunner(reportError: ErrorReporter): RunCommand {
     const onError = (error: unknown): Res => {
       if (exceededLimit(error) !== undefined) reportError(error)
       if (error instanceof RegionError) return errorResponses.region(regionErrorToMessage(error))
-      // client-go matches this message and retries later or on another store.
+      // Clients retry later or on another store.
       if (error instanceof ClosedError)
         return errorResponses.region(errorpb.Error.create({ message: 'TiKV is Closing' }))
       if (error instanceof RpcStatusError) throw error

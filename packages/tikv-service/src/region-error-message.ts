@@ -85,8 +85,13 @@ export function regionErrorToMessage(error: RegionError): errorpb.Error {
   if (error instanceof MaxTimestampNotSyncedError) {
     return errorpb.Error.create({ message, maxTimestampNotSynced: {} })
   }
-  // TiKV sends this message during shutdown. Clients match it and try another store.
+  // TiKV sends this message during shutdown. Our client matches it and tries another store, and the others retry.
   if (error instanceof StoreStoppedError) return errorpb.Error.create({ message: `TiKV is Closing: ${message}` })
   // The remaining errors have no field of their own, so only the message is set.
   return errorpb.Error.create({ message })
+}
+
+/** Describes a region error. The result is never empty. */
+export function regionErrorText({ message, serverIsBusy }: errorpb.Error): string {
+  return message || `server is busy: ${serverIsBusy?.reason}`
 }

@@ -5,18 +5,25 @@ import { tikvMethods } from '@stratakv/proto'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { KeyError, KvPair } from '@stratakv/proto/kvrpcpb'
 import type { AnyCommand, CommandRequest } from './commands.ts'
-import { regionErrorToMessage } from './region-error-message.ts'
+import { regionErrorText, regionErrorToMessage } from './region-error-message.ts'
+
+/** The commands whose error field cannot carry a rejection: see {@link withRejections}. */
+const pathsWithoutErrorField: ReadonlySet<string> = new Set(
+  [tikvMethods.kvCommit, tikvMethods.kvCheckSecondaryLocks, tikvMethods.rawChecksum].map(({ path }) => path),
+)
 
 /**
  * Turns the region errors and rejections that interceptors throw into responses.
  *
- * A rejection goes into the command's error field, which clients report at once. That is impossible in two cases:
+ * A rejection goes into the command's error field, which clients report at once. That is impossible in three cases:
  * - The raw scans and batch gets have no such field, and client-go takes the error of a pair for data.
+ * - client-go ignores the field in RawChecksum and KvCheckSecondaryLocks.
  * - An earlier attempt may have succeeded, but a client would conclude that the write has failed. Not every client marks
  *   its retries, so every commit counts as one.
  *
  * A unary call then fails with PERMISSION_DENIED. In BatchCommands a status would fail all commands in flight, so the
- * response has a region error, which also says only that this attempt was not executed.
+ * response has a region error, which also says only that this attempt was not executed. UnsafeDestroyRange never
+ * gets one, because client-go ignores it there.
  */
 export function withRejections(
   method: MethodDefinition<CommandRequest, object>,
@@ -25,11 +32,15 @@ export function withRejections(
 ): AnyCommand {
   const toResponse = (error: unknown, request: CommandRequest): object => {
     const empty = method.response.decode(emptyBytes)
-    if (error instanceof RegionError) return { ...empty, regionError: regionErrorToMessage(error) }
+    if (error instanceof RegionError) {
+      const regionError = regionErrorToMessage(error)
+      const isDestroyRange = method.path === tikvMethods.unsafeDestroyRange.path
+      return isDestroyRange ? { ...empty, error: regionErrorText(regionError) } : { ...empty, regionError }
+    }
     if (!isRejection(error)) throw error
     const { message } = error
-    const mayBeRetry = request.context?.isRetryRequest || method.path === tikvMethods.kvCommit.path
-    const response = mayBeRetry ? undefined : withErrorField(empty, message)
+    const hasErrorField = !request.context?.isRetryRequest && !pathsWithoutErrorField.has(method.path)
+    const response = hasErrorField ? withErrorField(empty, message) : undefined
     if (response === undefined && transport === 'unary') throw error
     return response ?? { ...empty, regionError: errorpb.Error.create({ message }) }
   }

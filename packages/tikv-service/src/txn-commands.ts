@@ -1,5 +1,6 @@
 import { chain, type MaybePromise, type RpcCall } from '@stratakv/core'
-import type * as errorpb from '@stratakv/proto/errorpb'
+import { errorMessage } from '@stratakv/core/internal'
+import * as errorpb from '@stratakv/proto/errorpb'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import {
   batchRollbackCommand,
@@ -19,6 +20,7 @@ import {
 import { createCommandRunner, type ErrorReporter, type ErrorResponses, stringErrorResponses } from './error-mapping.ts'
 import { keyErrorToMessage, lockInfoToMessage } from './key-error-message.ts'
 import { mvccInfoToMessage } from './mvcc-info-message.ts'
+import { regionErrorText } from './region-error-message.ts'
 import { checkContext, readContext, requestContext } from './request-context.ts'
 import {
   isForceLock,
@@ -98,10 +100,21 @@ const pessimisticRollbackErrors = keyErrorListResponses(() => kvrpcpb.Pessimisti
 const scanLockErrors = keyErrorResponses(() => kvrpcpb.ScanLockResponse.create())
 const resolveLockErrors = keyErrorResponses(() => kvrpcpb.ResolveLockResponse.create())
 const checkTxnStatusErrors = keyErrorResponses(() => kvrpcpb.CheckTxnStatusResponse.create())
-const checkSecondaryLocksErrors = keyErrorResponses(() => kvrpcpb.CheckSecondaryLocksResponse.create())
+/**
+ * Every error is a region error. client-go ignores this response's key error, concludes that a lock is missing, and rolls
+ * back a transaction that may be committed (`txnkv/txnlock/lock_resolver.go`).
+ */
+const checkSecondaryLocksErrors: ErrorResponses<kvrpcpb.CheckSecondaryLocksResponse> = {
+  region: (regionError) => kvrpcpb.CheckSecondaryLocksResponse.create({ regionError }),
+  command: (error) => checkSecondaryLocksErrors.region(errorpb.Error.create({ message: errorMessage(error) })),
+}
 const heartBeatErrors = keyErrorResponses(() => kvrpcpb.TxnHeartBeatResponse.create())
 const deleteRangeErrors = stringErrorResponses(() => kvrpcpb.DeleteRangeResponse.create())
-const destroyRangeErrors = stringErrorResponses(() => kvrpcpb.UnsafeDestroyRangeResponse.create())
+/** As in TiKV, there is never a region error. client-go would take it for a success (`tikv/gc.go`). */
+const destroyRangeErrors: ErrorResponses<kvrpcpb.UnsafeDestroyRangeResponse> = {
+  region: (error) => destroyRangeErrors.command(regionErrorText(error)),
+  command: (error) => kvrpcpb.UnsafeDestroyRangeResponse.create({ error: errorMessage(error) }),
+}
 const mvccByKeyErrors = stringErrorResponses(() => kvrpcpb.MvccGetByKeyResponse.create())
 const mvccByStartTsErrors = stringErrorResponses(() => kvrpcpb.MvccGetByStartTsResponse.create())
 

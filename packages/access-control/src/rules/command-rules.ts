@@ -56,7 +56,8 @@ function regionError(found: OwnedRegion | undefined, context: Context | undefine
   }
   if (found.owner !== noOwner) return undefined
   const reason = `region ${regionId} has not been split at the boundaries of the keyspace yet`
-  return { serverIsBusy: errorpb.ServerIsBusy.create({ reason }) }
+  // client-rust would not retry ServerIsBusy.
+  return { message: reason, readIndexNotReady: { reason, regionId } }
 }
 
 /** @param ownerOf covers every key in the request, including those that it only refers to */
@@ -199,7 +200,8 @@ export const commandRules: readonly MethodRule[] = [
   }),
   command(tikv.kvResolveLock, 'read', keys, {
     isUsedByGc: true,
-    forReader: () => ({ response: ResolveLockResponse.create() }),
+    // client-rust and client-java then repeat their read without backoff, until the leader has resolved the lock.
+    forReader: () => ({ response: ResolveLockResponse.create(), delayMs: 100 }),
   }),
 
   tidbCommand(tikv.unsafeDestroyRange, ownerOfRange),

@@ -8,7 +8,7 @@ export type Verdict<Req = unknown, Res = unknown> =
   | undefined
   | { readonly denial: string }
   | { readonly request: Req }
-  | { readonly response: Res }
+  | { readonly response: Res; readonly delayMs?: number }
 
 /** Who may call a gRPC method or an HTTP route. For a stream, the functions apply to each message. */
 export interface Rule<Req = unknown, Res = unknown> {

@@ -11,11 +11,12 @@ import {
 } from '@stratakv/core'
 import { etcdClusterMethods, pdMethods } from '@stratakv/proto'
 import { Member as EtcdMember, MemberListResponse } from '@stratakv/proto/etcdserverpb'
-import { ErrorType, GetClusterInfoResponse, GetMembersResponse, Member, ServiceMode } from '@stratakv/proto/pdpb'
+import { GetClusterInfoResponse, GetMembersResponse, Member, ServiceMode } from '@stratakv/proto/pdpb'
 import type { MemberInfo } from '../member/member-info.ts'
 import type { PlacementDriverMember } from '../member/placement-driver-member.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { EtcdForwarder, isForwarded } from './etcd-forwarding.ts'
+import { notLeaderError } from './pd-call.ts'
 import { type PdServicesDeps, pdBindings, pdServices } from './services.ts'
 
 export interface MemberServicesDeps extends PdServicesDeps {
@@ -46,10 +47,6 @@ export function memberServices(member: PlacementDriverMember, deps: MemberServic
 const placeholderPd: EmbeddedPlacementDriver = new Proxy({} as EmbeddedPlacementDriver, {
   get: () => placeholderPd,
 })
-
-function notLeaderError(): RpcStatusError {
-  return new RpcStatusError(rpcStatus.unavailable, 'not leader')
-}
 
 /** Dispatches calls to the PD instance of the current leader term. The handlers are recreated for each term. */
 class LeaderDispatcher {
@@ -196,16 +193,11 @@ function getMembers(member: PlacementDriverMember): MethodBinding {
     // reject the clients' requests.
     const isServing = leader !== undefined && (leader.id !== self.id || current !== undefined)
     const servingLeader = isServing ? pdMember(leader) : undefined
+    // This must fail the call: PD 6.1's Go client ignores an error in the header, and would adopt the cluster ID 0.
+    if (clusterId === undefined)
+      throw new RpcStatusError(rpcStatus.unavailable, 'this member has not joined a cluster yet')
     return GetMembersResponse.create({
-      // Report an error while the cluster id is unknown. Otherwise a client could adopt the placeholder 0 as the
-      // cluster id.
-      header: {
-        clusterId: clusterId ?? 0n,
-        error:
-          clusterId === undefined
-            ? { type: ErrorType.NOT_BOOTSTRAPPED, message: 'this member has not joined a cluster yet' }
-            : undefined,
-      },
+      header: { clusterId, error: undefined },
       members: members.map(pdMember),
       leader: servingLeader,
       etcdLeader: servingLeader,

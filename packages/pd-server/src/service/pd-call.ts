@@ -120,12 +120,16 @@ function isUnexpectedError(error: unknown): boolean {
   return !(error instanceof StrataError) || error instanceof AssertionError
 }
 
+/** Makes clients rediscover the leader. PD 6.1's Go client matches `is not leader`, and later ones `not leader`. */
+export function notLeaderError(options?: ErrorOptions): RpcStatusError {
+  return new RpcStatusError(rpcStatus.unavailable, 'this PD member is not leader', options)
+}
+
 export function toStatusError(error: unknown): RpcStatusError {
   if (error instanceof RpcStatusError) return error
   const errorOptions = { cause: error }
-  // The message `not leader` makes clients rediscover the leader, which they should also do when this PD shuts down.
-  if (error instanceof ClosedError || error instanceof PdNotLeaderError)
-    return new RpcStatusError(rpcStatus.unavailable, 'not leader', errorOptions)
+  // Clients should also rediscover the leader when this PD shuts down.
+  if (error instanceof ClosedError || error instanceof PdNotLeaderError) return notLeaderError(errorOptions)
   if (error instanceof PdRequestError && error.code === 'PD_BUSY')
     return new RpcStatusError(rpcStatus.resourceExhausted, error.message, errorOptions)
   const status = isUnexpectedError(error) ? rpcStatus.internal : rpcStatus.unknown

@@ -5,7 +5,7 @@ import { SnapshotTooOldError, UndeterminedCommitError } from '@stratakv/client'
 import { builtInGcCaller } from '@stratakv/cluster-records'
 import {
   emptyBytes,
-  ServerIsBusyError,
+  ReadIndexNotReadyError,
   sleep,
   systemClock,
   systemRandom,
@@ -89,7 +89,7 @@ describe('a store', () => {
     const old = await pd.timestamps(1)
     link.isDown = true
     await clock.advance(10_000)
-    await expect(read(old)).rejects.toThrow(ServerIsBusyError)
+    await expect(read(old)).rejects.toThrow(ReadIndexNotReadyError)
     expect(await read(await pd.timestamps(1))).toBeUndefined()
     link.isDown = false
     await clock.advance(5000)

@@ -1,4 +1,11 @@
-import { equalBytes, MaxTimestampNotSyncedError, type Steps, type Timestamp, wait } from '@stratakv/core'
+import {
+  equalBytes,
+  MaxTimestampNotSyncedError,
+  type RegionError,
+  type Steps,
+  type Timestamp,
+  wait,
+} from '@stratakv/core'
 import { assert, overLimit } from '@stratakv/core/internal'
 import {
   AssertionFailedError,
@@ -22,6 +29,7 @@ import {
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import type { KeyGuard } from '../concurrency-manager.ts'
+import { retryLaterError } from '../errors.ts'
 import type { RequestContext } from '../request.ts'
 import { lockInfoBytes, maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
@@ -116,8 +124,8 @@ export interface PrewriteResponse {
  * Implements KvPrewrite, for optimistic and pessimistic transactions. Locks of other transactions are part of the
  * response; every other failure is thrown: MvccWriteConflictError, AlreadyExistError, PessimisticLockNotFoundError,
  * LockTypeNotMatchError, AssertionFailedError, MvccKeyTooLargeError, InvalidTxnRequestError. If `max_ts` is not synced,
- * throws MaxTimestampNotSyncedError; for two-phase commit, only if PD does not respond. It throws the same if PD does not
- * confirm a timestamp that the transaction must commit above.
+ * async and one-phase commits throw MaxTimestampNotSyncedError. Any prewrite throws a RegionError if PD does not confirm a
+ * timestamp that it must commit above.
  */
 export function prewriteCommand(request: PrewriteRequest): WriteCommand<PrewriteResponse> {
   const keys = encodeKeys(request.mutations.map(({ key }) => key))
@@ -310,13 +318,14 @@ class Prewriter implements TxnConcurrencyControl {
     if (boundTs < requestMinCommitTs(this.request)) return
     const validity = yield* wait(this.env.concurrency.timestamps.confirm(boundTs))
     if (validity === 'unconfirmed') throw this.pdUnreachableError()
-    if (validity === 'future') throw new MaxTimestampNotSyncedError(this.request.context.kv.regionId)
+    if (validity === 'future')
+      throw retryLaterError(this.request.context.kv.regionId, 'a key has a version in the future')
   }
 
-  private pdUnreachableError(): MaxTimestampNotSyncedError {
+  private pdUnreachableError(): RegionError {
     const { regionId } = this.request.context.kv
     this.env.onPdUnreachable?.(regionId)
-    return new MaxTimestampNotSyncedError(regionId)
+    return retryLaterError(regionId, 'the store cannot reach PD')
   }
 
   private *prewriteOne(
@@ -337,15 +346,15 @@ class Prewriter implements TxnConcurrencyControl {
   }
 
   /**
-   * A new leader must know the timestamps that its predecessor has served or closed. A two-phase prewrite waits for PD
-   * instead of failing at once, because TiKV never rejects it, and not every client retries after this error.
+   * A new leader must know the timestamps that its predecessor has served or closed. A two-phase prewrite fetches a
+   * timestamp instead of failing, because TiKV never rejects it.
    */
   private *checkMaxTsSynced(): Steps<void> {
     const { concurrency } = this.env
     const { regionId } = this.request.context.kv
     if (concurrency.isMaxTsSynced(regionId)) return
-    if (this.calculatesCommitTs() || !(yield* wait(concurrency.timestamps.fetchIssued())))
-      throw new MaxTimestampNotSyncedError(regionId)
+    if (this.calculatesCommitTs()) throw new MaxTimestampNotSyncedError(regionId)
+    if (!(yield* wait(concurrency.timestamps.fetchIssued()))) throw this.pdUnreachableError()
   }
 
   /** Falls back from async or one-phase commit to two-phase commit. All locks of the request are two-phase commit locks. */

@@ -2,27 +2,20 @@
  * Checks of the timestamps and keys that a transactional command stores. docs/request-limits.md lists them by command.
  */
 
-import {
-  chain,
-  type KvContext,
-  keyInRange,
-  MaxTimestampNotSyncedError,
-  type MaybePromise,
-  type Modify,
-  type Timestamp,
-} from '@stratakv/core'
+import { chain, type KvContext, keyInRange, type MaybePromise, type Modify, type Timestamp } from '@stratakv/core'
 import { overLimit } from '@stratakv/core/internal'
 import { encodeKey, InvalidTxnRequestError, type MvccError, MvccKeyTooLargeError, type MvccTxn } from '@stratakv/mvcc'
 import type { CommandEnv } from '../command.ts'
+import { retryLaterError } from '../errors.ts'
 
 /**
  * Rejects a timestamp that PD cannot have issued. A record in the future would make every write of its key conflict, GC
  * would never remove it, and a rebuild of PD would take it for the cluster's time.
- * @throws InvalidTxnRequestError; MaxTimestampNotSyncedError if only PD could tell, and it does not respond
+ * @throws InvalidTxnRequestError; a RegionError if only PD could tell, and it does not respond
  */
 export function checkStoredTimestamp(timestamp: Timestamp, kv: KvContext, env: CommandEnv): MaybePromise<void> {
   return chain(env.concurrency.timestamps.checkLimit(timestamp), (result) => {
-    if (result === 'unconfirmed') throw new MaxTimestampNotSyncedError(kv.regionId)
+    if (result === 'unconfirmed') throw retryLaterError(kv.regionId, 'the store cannot reach PD')
     if (result === 'future')
       throw overLimit(
         'timestamp',

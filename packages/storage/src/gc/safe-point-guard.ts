@@ -1,13 +1,6 @@
-import {
-  type Clock,
-  type Instant,
-  type PlacementDriver,
-  physicalMs,
-  ServerIsBusyError,
-  type Timer,
-  type Timestamp,
-} from '@stratakv/core'
+import { type Clock, type Instant, type PlacementDriver, physicalMs, type Timer, type Timestamp } from '@stratakv/core'
 import { overLimit } from '@stratakv/core/internal'
+import { retryLaterError } from '../errors.ts'
 import { StorageError } from '../storage-error.ts'
 import { maxSafePointAgeMs } from './gc-worker.ts'
 
@@ -59,7 +52,7 @@ export class SafePointGuard {
   /**
    * Checks that GC has not passed `timestamp`. Call this after the request has taken its snapshot.
    * @throws KV:Storage:BelowSafePoint
-   * @throws ServerIsBusyError if the cached safe point has expired and the timestamp is older than `gc.life-time`
+   * @throws RegionError if the cached safe point has expired and the timestamp is older than `gc.life-time`
    */
   check(timestamp: Timestamp): void {
     if (timestamp < this.#safePoint)
@@ -72,7 +65,7 @@ export class SafePointGuard {
       )
     const { clock } = this.#deps
     if (clock.now() >= this.#validUntil && physicalMs(timestamp) < clock.unixMs() - this.#lifeTimeMs()) {
-      throw overLimit('safe-point', new ServerIsBusyError('cannot read the GC safe point from PD'))
+      throw overLimit('safe-point', retryLaterError(0, 'cannot read the GC safe point from PD'))
     }
   }
 

@@ -6,7 +6,7 @@ import {
   TransactionRolledBackError,
   type TxnClientOptions,
 } from '@stratakv/client'
-import { noTelemetry, sleep } from '@stratakv/core'
+import { composeTimestamp, noTelemetry, sleep } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import type * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { faultyRpc, type RpcFault, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
@@ -125,6 +125,22 @@ describe('the locks of a pessimistic transaction', () => {
       })
       expect([attemptCount, await settle(isLocked('a')), await settle(isLocked('x'))]).toEqual([2, false, false])
     })
+
+    it.each([false, true])(
+      'lose no update beside reads ahead of PD; the store trusts them, like TiKV: %s',
+      async (isTrusting) => {
+        if (isTrusting) cluster.storage.concurrency.timestamps.isIssued = () => true
+        const increment = async (txn: Transaction) => {
+          const count = Number(text(await txn.get('a')) ?? 0)
+          cluster.storage.concurrency.updateMaxTs(composeTimestamp(clock.unixMs() + 100, 0))
+          txn.put('a', String(count + 1))
+        }
+        await settle(Promise.all([1, 2, 3, 4].map(() => connect().txn(increment, options))))
+
+        await clock.advance(1000)
+        expect(text(await settle(connect().txn((txn) => txn.get('a'))))).toBe('4')
+      },
+    )
 
     it.each(['put', 'lock'] as const)('do not hide a conflict on another key after %s', async (method) => {
       const seen: unknown[] = []
