@@ -290,6 +290,11 @@ export const plantedBugs: readonly PlantedBug[] = [
     extraChanges: [
       { file: 'client/src/txn/lock-acquisition.ts', find: 'timestamp >= commitTs', replacement: 'true' },
       { file: 'client/src/txn/held-locks.ts', find: 'readTs >= this.#forUpdateTs', replacement: 'true' },
+      {
+        file: 'client/src/txn/held-locks.ts',
+        find: 'this.#forUpdateTs = readTs',
+        replacement: 'readTs; this.#raiseForUpdateTs(readTs)',
+      },
     ],
     seedOptions: { features: ['future-reads'], only: true },
   },
