@@ -12,8 +12,8 @@ const maxGapMs = 1000
 const smallRegionsConfig = `split-region-check-tick-interval = "1s"
 region-split-check-diff = "1KiB"
 [coprocessor]
-region-max-keys = 3000
-region-split-keys = 1000
+region-max-size = "900KiB"
+region-split-size = "300KiB"
 `
 
 /**

@@ -155,6 +155,7 @@ export interface RegionHeartbeat {
   readonly intervalEnd?: number
   /** 0 until the region's size has been estimated. */
   readonly approximateSizeBytes: number
+  /** Versions of transactional keys. 0 until they have been counted; after that, at least 1 unless the region is empty. */
   readonly approximateKeyCount: number
   /** Default: none. */
   readonly downPeers?: readonly DownPeer[]

@@ -44,13 +44,13 @@ it('measures a replica again after it was re-added, split, merged or restored fr
   const stats = new RegionStats()
   const peer = replica()
   peer.bytesAdded = 400
-  stats.recordSize(peer, { sizeBytes: 40, keyCount: 4 }, { ...peer })
+  stats.recordSize(peer, { sizeBytes: 40, entryCount: 4, keyCount: 4 }, { ...peer })
   peer.bytesAdded = 410
   expect([stats.needsScan(peer, limits), stats.take(peer, 1).approximateSizeBytes]).toEqual([false, 50])
   for (const changed of [replica(), Object.assign(peer, { snapshotEpoch: { confVer: 3, version: 1 } })]) {
     expect([stats.needsScan(changed, limits), stats.take(changed, 1).approximateSizeBytes]).toEqual([undefined, 0])
   }
-  stats.recordSize(peer, { sizeBytes: 40, keyCount: 4 }, { ...peer })
+  stats.recordSize(peer, { sizeBytes: 40, entryCount: 4, keyCount: 4 }, { ...peer })
   peer.region = replica(2).region
   expect(stats.needsScan(peer, limits)).toBeUndefined()
 })
@@ -69,6 +69,15 @@ it.each<[string, number, number, Partial<Replica>, boolean]>([
 ])('decides whether to scan a region that %s', (_, sizeBytes, keyCount, change, expected) => {
   const stats = new RegionStats()
   const peer = replica()
-  stats.recordSize(peer, { sizeBytes, keyCount }, { ...peer })
+  stats.recordSize(peer, { sizeBytes, entryCount: keyCount, keyCount }, { ...peer })
   expect(stats.needsScan(Object.assign(peer, change), limits)).toBe(expected)
+})
+
+it('does not take a scanned region of raw keys for an estimate, and neither does PD', () => {
+  const stats = new RegionStats()
+  const peer = replica()
+  stats.recordSize(peer, { sizeBytes: 6000, entryCount: 2000, keyCount: 0 }, { ...peer })
+  expect(stats.needsScan(Object.assign(peer, { bytesAdded: 100 }), limits)).toBe(false)
+  expect(stats.uncountedBytes(peer)).toBeUndefined()
+  expect(stats.take(peer, 1).approximateKeyCount).toBe(1)
 })

@@ -67,7 +67,7 @@ it('a re-elected leader includes the writes that it applied as a follower in the
     keysRead: 0,
     snapshotEpoch: undefined,
   }
-  stats.recordSize(replica, { sizeBytes: 100, keyCount: 1 }, { ...replica })
+  stats.recordSize(replica, { sizeBytes: 100, entryCount: 1, keyCount: 1 }, { ...replica })
   replica.bytesAdded = 5000
   stats.onBecomeLeader(replica)
   const limits = { diffBytes: 5000, maxBytes: 5100, maxKeys: 100 }

@@ -79,6 +79,7 @@ export interface AppliedEntry {
   readonly keysWritten: number
   /** The part that may make the region grow: puts, except those of locks, which are short-lived. */
   readonly bytesAdded: number
+  /** The puts in the write column family. */
   readonly keysAdded: number
 }
 
@@ -340,7 +341,7 @@ function applyWrite(stateAfter: RegionState, changes: readonly Modify[]): Applie
       mutations.push({ type: 'put', cf, key, value: change.value })
       if (cf === 'lock') continue
       bytesAdded += key.length + change.value.length
-      keysAdded++
+      if (cf === 'write') keysAdded++
     }
   }
 

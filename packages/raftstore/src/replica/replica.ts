@@ -94,6 +94,7 @@ export class Replica {
   keysWritten = 0
   /** Only puts, without locks. */
   bytesAdded = 0
+  /** Only puts in the write column family. */
   keysAdded = 0
   /** An estimate, without locks. */
   keysDeleted = 0

@@ -446,7 +446,7 @@ export class PdWorker {
     const { region, bytesAdded, keysAdded, keysDeleted } = replica
     const sizeBytes = await estimateSizeBytes(this.#deps.store.engine, region)
     if (replica.region.epoch.version !== region.epoch.version) return 0
-    this.#stats.recordSize(replica, { sizeBytes, keyCount: 0 }, { bytesAdded, keysAdded, keysDeleted })
+    this.#stats.recordSize(replica, { sizeBytes, entryCount: 0, keyCount: 0 }, { bytesAdded, keysAdded, keysDeleted })
     return sizeBytes
   }
 
@@ -477,16 +477,12 @@ export class PdWorker {
     const { maxBytes, maxKeys } = this.#options.split
     for (const [index, { id, epoch }] of regions.entries()) {
       const replica = this.#deps.store.replicas.get(id)
-      const { sizeBytes, keyCount } = parts[index]!
+      const part = parts[index]!
       // A region that may still be too large stays unmeasured, so that the next check looks at it.
       if (replica?.region.epoch.version !== epoch.version) continue
-      if (sizeBytes + bytesSinceScan >= maxBytes || keyCount >= maxKeys) continue
+      if (part.sizeBytes + bytesSinceScan >= maxBytes || part.keyCount >= maxKeys) continue
       const { bytesAdded, keysAdded, keysDeleted } = replica
-      this.#stats.recordSize(
-        replica,
-        { sizeBytes, keyCount },
-        { bytesAdded: bytesAdded - bytesSinceScan, keysAdded, keysDeleted },
-      )
+      this.#stats.recordSize(replica, part, { bytesAdded: bytesAdded - bytesSinceScan, keysAdded, keysDeleted })
     }
   }
 

@@ -9,6 +9,7 @@ export interface RegionStatsSource {
   readonly keysWritten: number
   /** The puts among these writes, without locks, like TiKV's `size_diff_hint`. */
   readonly bytesAdded: number
+  /** The puts in the write column family. */
   readonly keysAdded: number
   readonly keysDeleted: number
   /** Bytes read on this store since the replica was opened. */
@@ -21,7 +22,9 @@ export interface RegionStatsSource {
 
 export interface MeasuredSize {
   readonly sizeBytes: number
-  /** 0 if the keys were not counted. */
+  /** The entries of all column families. 0 if they were not counted. */
+  readonly entryCount: number
+  /** The entries of the write column family, which are what TiKV calls a region's keys. Raw keys are not among them. */
   readonly keyCount: number
 }
 
@@ -67,10 +70,12 @@ export class RegionStats {
   readonly #intervals = new WeakMap<RegionStatsSource, IntervalBaseline>()
 
   /** @param atStart the replica's counters when the measurement started */
-  recordSize(replica: RegionStatsSource, { sizeBytes, keyCount }: MeasuredSize, atStart: WriteCounters): void {
+  recordSize(replica: RegionStatsSource, size: MeasuredSize, atStart: WriteCounters): void {
+    const { sizeBytes, entryCount, keyCount } = size
     const { region, snapshotEpoch } = replica
     this.#measurements.set(replica, {
       sizeBytes,
+      entryCount,
       keyCount,
       atStart,
       regionVersion: region.epoch.version,
@@ -89,12 +94,12 @@ export class RegionStats {
   ): boolean | undefined {
     const measurement = this.#validMeasurement(replica)
     if (measurement === undefined) return undefined
-    const { sizeBytes, keyCount, atStart } = measurement
-    if (replica.keysDeleted - atStart.keysDeleted > keyCount / 8) return true
+    const { sizeBytes, entryCount, keyCount, atStart } = measurement
+    if (replica.keysDeleted - atStart.keysDeleted > entryCount / 8) return true
     const bytes = replica.bytesAdded - atStart.bytesAdded
     const keys = replica.keysAdded - atStart.keysAdded
     // An estimate has no key count, and may be far too low.
-    const mayExceed = keyCount === 0 || sizeBytes + bytes >= limits.maxBytes || keyCount + keys >= limits.maxKeys
+    const mayExceed = entryCount === 0 || sizeBytes + bytes >= limits.maxBytes || keyCount + keys >= limits.maxKeys
     // Overwrites count as growth until the next scan, which would keep PD from merging a small region.
     const isSmall = sizeBytes < limits.maxBytes / 8
     return bytes >= limits.diffBytes && (mayExceed || (isSmall && bytes >= sizeBytes))
@@ -126,6 +131,7 @@ export class RegionStats {
     this.#intervals.set(replica, current)
 
     const measurement = this.#validMeasurement(replica)
+    const sizeBytes = measurement ? measurement.sizeBytes + replica.bytesAdded - measurement.atStart.bytesAdded : 0
     return {
       bytesWritten: bytesWritten - last.bytesWritten,
       keysWritten: keysWritten - last.keysWritten,
@@ -135,13 +141,11 @@ export class RegionStats {
       intervalStart: last.startUnixSeconds,
       intervalEnd: nowUnixSeconds,
       // PD treats a size of zero as unknown and keeps the previous size, so an empty region reports one byte.
-      approximateSizeBytes: measurement
-        ? Math.max(1, measurement.sizeBytes + replica.bytesAdded - measurement.atStart.bytesAdded)
-        : 0,
-      // PD recognizes an estimate by its key count of zero.
+      approximateSizeBytes: measurement ? Math.max(1, sizeBytes) : 0,
+      // PD recognizes an estimate by its key count of zero, so a scanned region with only raw keys reports one key.
       approximateKeyCount:
         measurement && !isEstimate(measurement)
-          ? measurement.keyCount + replica.keysAdded - measurement.atStart.keysAdded
+          ? Math.max(Math.min(1, sizeBytes), measurement.keyCount + replica.keysAdded - measurement.atStart.keysAdded)
           : 0,
     }
   }
@@ -159,6 +163,6 @@ export class RegionStats {
 }
 
 /** The estimate of an empty region is as good as a scan. */
-function isEstimate({ sizeBytes, keyCount }: MeasuredSize): boolean {
-  return keyCount === 0 && sizeBytes > 0
+function isEstimate({ sizeBytes, entryCount }: MeasuredSize): boolean {
+  return entryCount === 0 && sizeBytes > 0
 }

@@ -1,4 +1,4 @@
-import { compareBytes, type EngineReader, type KvEngine, type Region } from '@stratakv/core'
+import { type ColumnFamily, compareBytes, type EngineReader, type KvEngine, type Region } from '@stratakv/core'
 import { dataEndKey, dataKey, originKey } from '../keys.ts'
 import { snapshotColumnFamilies } from '../snapshot/snapshot-format.ts'
 import type { MeasuredSize } from './region-stats.ts'
@@ -11,8 +11,8 @@ export interface SplitCheckOptions {
    */
   readonly maxBytes: number
   /**
-   * `coprocessor.region-split-keys` and `region-max-keys`: the equivalents of `splitBytes` and `maxBytes`, as key
-   * counts.
+   * `coprocessor.region-split-keys` and `region-max-keys`: the equivalents of `splitBytes` and `maxBytes`, as numbers
+   * of entries in the write column family.
    */
   readonly splitKeys: number
   readonly maxKeys: number
@@ -23,82 +23,86 @@ export interface SplitCheckOptions {
 export interface SplitCheckResult extends MeasuredSize {
   /** Split keys in ascending order; empty if the region is within the limits. */
   readonly splitKeys: readonly Uint8Array[]
-  /** Sizes between the split keys, assuming that the other column families are distributed like the largest. */
+  /** Sizes between the split keys, assuming that the other column families are distributed like the one that determined them. */
   readonly parts: readonly MeasuredSize[]
 }
 
-interface SplitPoint {
+/** A candidate split key, with the size of one column family's data from the region's start up to `key`. */
+interface SplitPoint extends MeasuredSize {
   readonly key: Uint8Array
-  /** Size of the column family's data from the region's start up to `key`. */
-  readonly sizeBytes: number
-  readonly keyCount: number
+}
+
+interface ColumnFamilyScan extends MeasuredSize {
+  readonly points: readonly SplitPoint[]
 }
 
 /** The scan yields after this many entries, so that a large region does not block the event loop. */
 const entriesPerYield = 2_000
 
 /**
- * Scans a region and picks its split keys. The largest column family determines the split keys, but all column families
- * count towards the region's size. `yieldToEventLoop` is awaited periodically. (TiKV
+ * Scans a region and picks its split keys. All column families count towards the region's size, and the largest
+ * determines where a region that is too large is split. Only the write column family counts towards its keys, and
+ * determines where a region with too many keys is split. `yieldToEventLoop` is awaited periodically. (TiKV
  * components/raftstore/src/coprocessor/split_check/size.rs, keys.rs.)
  */
 export async function scanForSplit(
   engine: EngineReader,
-  { startKey, endKey }: Region,
+  region: Region,
   options: SplitCheckOptions,
   yieldToEventLoop: () => Promise<void>,
 ): Promise<SplitCheckResult> {
-  let sizeBytes = 0
-  let keyCount = 0
-  let largestCf:
-    | { readonly points: readonly SplitPoint[]; readonly sizeBytes: number; readonly keyCount: number }
-    | undefined
+  const scans: ColumnFamilyScan[] = []
+  for (const cf of snapshotColumnFamilies)
+    scans.push(await scanColumnFamily(engine, cf, region, options, yieldToEventLoop))
+  const sum = (field: keyof MeasuredSize) => scans.reduce((total, scan) => total + scan[field], 0)
+  const total = { sizeBytes: sum('sizeBytes'), entryCount: sum('entryCount'), keyCount: sum('keyCount') }
 
-  for (const cf of snapshotColumnFamilies) {
-    const cursor = engine.iterate(cf, { lowerBound: dataKey(startKey), upperBound: dataEndKey(endKey) })
-    const points: SplitPoint[] = []
-    let cfBytes = 0
-    let cfKeys = 0
-    try {
-      for (let found = cursor.seekToFirst(); found === true || (await found); found = cursor.next()) {
-        const last = points.at(-1)
-        const reachedSplitThreshold =
-          cfBytes - (last?.sizeBytes ?? 0) >= options.splitBytes || cfKeys - (last?.keyCount ?? 0) >= options.splitKeys
-        if (reachedSplitThreshold)
-          points.push({ key: truncateTimestamp(originKey(cursor.key)), sizeBytes: cfBytes, keyCount: cfKeys })
-        cfBytes += cursor.key.length + cursor.value.length
-        cfKeys++
-        if (cfKeys % entriesPerYield === 0) await yieldToEventLoop()
-      }
-    } finally {
-      cursor.close()
+  const largest = scans.reduce((found, scan) => (scan.sizeBytes > found.sizeBytes ? scan : found))
+  const isSplitBySize = total.sizeBytes >= options.maxBytes && largest.points.length > 0
+  const guide = isSplitBySize ? largest : scans.find(({ keyCount }) => keyCount >= options.maxKeys)
+  if (guide === undefined) return { ...total, splitKeys: [], parts: [total] }
+
+  const points = chooseSplitPoints(guide, region.startKey, options)
+  const parts = [...points, guide].map((end, index) => {
+    const shareOf = (field: keyof MeasuredSize) => (end[field] - (points[index - 1]?.[field] ?? 0)) / guide[field]
+    return {
+      sizeBytes: Math.round(total.sizeBytes * shareOf('sizeBytes')),
+      entryCount: Math.round(total.entryCount * shareOf('entryCount')),
+      keyCount: Math.round(total.keyCount * shareOf('entryCount')),
     }
+  })
+  return { ...total, splitKeys: points.map(({ key }) => key), parts }
+}
 
-    sizeBytes += cfBytes
-    keyCount += cfKeys
-    if (cfBytes > (largestCf?.sizeBytes ?? -1)) largestCf = { points, sizeBytes: cfBytes, keyCount: cfKeys }
+async function scanColumnFamily(
+  engine: EngineReader,
+  cf: ColumnFamily,
+  { startKey, endKey }: Region,
+  { splitBytes, splitKeys }: SplitCheckOptions,
+  yieldToEventLoop: () => Promise<void>,
+): Promise<ColumnFamilyScan> {
+  const cursor = engine.iterate(cf, { lowerBound: dataKey(startKey), upperBound: dataEndKey(endKey) })
+  const points: SplitPoint[] = []
+  let sizeBytes = 0
+  let entryCount = 0
+  let keyCount = 0
+  try {
+    for (let found = cursor.seekToFirst(); found === true || (await found); found = cursor.next()) {
+      const last = points.at(-1)
+      if (sizeBytes - (last?.sizeBytes ?? 0) >= splitBytes || keyCount - (last?.keyCount ?? 0) >= splitKeys)
+        points.push({ key: truncateTimestamp(originKey(cursor.key)), sizeBytes, entryCount, keyCount })
+      sizeBytes += cursor.key.length + cursor.value.length
+      if (cf === 'write') keyCount++
+      if (++entryCount % entriesPerYield === 0) await yieldToEventLoop()
+    }
+  } finally {
+    cursor.close()
   }
-
-  if (largestCf === undefined || (sizeBytes < options.maxBytes && keyCount < options.maxKeys)) {
-    return { sizeBytes, keyCount, splitKeys: [], parts: [{ sizeBytes, keyCount }] }
-  }
-
-  const points = chooseSplitPoints(largestCf, startKey, options)
-  const parts = [...points, largestCf].map((end, index) => ({
-    sizeBytes: Math.round(
-      ((end.sizeBytes - (points[index - 1]?.sizeBytes ?? 0)) * sizeBytes) / (largestCf.sizeBytes || 1),
-    ),
-    keyCount: Math.round(((end.keyCount - (points[index - 1]?.keyCount ?? 0)) * keyCount) / (largestCf.keyCount || 1)),
-  }))
-  return { sizeBytes, keyCount, splitKeys: points.map(({ key }) => key), parts }
+  return { points, sizeBytes, entryCount, keyCount }
 }
 
 function chooseSplitPoints(
-  {
-    points,
-    sizeBytes,
-    keyCount,
-  }: { readonly points: readonly SplitPoint[]; readonly sizeBytes: number; readonly keyCount: number },
+  { points, sizeBytes, keyCount }: ColumnFamilyScan,
   startKey: Uint8Array,
   { maxBytes, splitBytes, maxKeys, splitKeys, maxSplitKeyCount }: SplitCheckOptions,
 ): SplitPoint[] {

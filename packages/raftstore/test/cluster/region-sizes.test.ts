@@ -16,7 +16,7 @@ async function start(split: Partial<SplitCheckOptions> = {}) {
   await clock.advance(electionMs)
   const { store, kv } = cluster.store(1)!
   const { region } = store.replicas.get(1)!
-  const write = async (name: string, valueBytes: number, cf: ColumnFamily = 'default') => {
+  const write = async (name: string, valueBytes: number, cf: ColumnFamily = 'write') => {
     const put = { type: 'put', cf, key: Buffer.from(name), value: new Uint8Array(valueBytes) } as const
     await clock.settle(kv.write({ regionId: 1, epoch: region.epoch }, [put]), electionMs)
   }
@@ -53,9 +53,10 @@ it('counts the keys of an idle region once, when the split checks have saved up 
   await clock.advance(3 * checkMs)
   expect(reports.at(-1)!.approximateSizeBytes).toBeGreaterThan(KiB(50))
   expect(reads).not.toHaveBeenCalled()
+  expect(reports.at(-1)!.approximateKeyCount).toBe(0)
   await clock.advance(30 * checkMs)
   expect(reads).toHaveBeenCalledOnce()
-  expect(reports.at(-1)!.approximateKeyCount).toBe(2)
+  expect(reports.at(-1)!.approximateKeyCount).toBe(1)
   await close()
 })
 
@@ -63,6 +64,7 @@ it('adds new keys to the count without a scan', async () => {
   const { clock, write, reports, reads, close } = await start()
   await clock.advance(3 * checkMs)
   for (const name of 'bcd') await write(name, 10)
+  await write('raw', 10, 'default')
   await clock.advance(3 * checkMs)
   expect(reads).toHaveBeenCalledOnce()
   expect(reports.at(-1)!.approximateKeyCount).toBe(4)

@@ -152,7 +152,7 @@ export const raftKeys = {
   'coprocessor.region-max-keys': integer(
     1_440_000,
     { min: 2, max: 1_000_000_000 },
-    'A region with more keys than this is split.',
+    'A region with more versions of transactional keys than this is split. Raw keys do not count.',
   ),
   'coprocessor.region-split-keys': integer(
     960_000,
