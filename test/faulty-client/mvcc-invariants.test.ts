@@ -10,6 +10,8 @@ import { MvccRecordChecker } from '../../packages/admin/src/doctor/mvcc-record-c
 import { randomRequest } from './random-requests.ts'
 import { type Fields, storedTimestamps, type WireNode, wireNode } from './wire-node.ts'
 
+const afterAllKeys = Uint8Array.of(0xff)
+
 const text = (value: Uint8Array | undefined) => value && Buffer.from(value).toString()
 
 interface Commit {
@@ -121,7 +123,7 @@ async function runFaultyClient(random: Random): Promise<number> {
       randomRequest(random, keys, timestamps, lockHolders),
     )
     if (oneIn(60)) {
-      requests.unshift(['kvDeleteRange', { startKey: emptyBytes }])
+      requests.unshift(['kvDeleteRange', { startKey: emptyBytes, endKey: afterAllKeys }])
       for (const key of keys) models.set(key, new KeyModel())
     }
     await world.settle(Promise.all(requests.map(world.start)))
@@ -217,7 +219,7 @@ describe('a faulty client cannot', () => {
     for (let delay = 0; delay < 200; delay += 4) {
       const [startVersion, commitVersion] = [await world.now(), await world.now()]
       await prewrite(world, startVersion)
-      const deleted = world.start(['kvDeleteRange', {}])
+      const deleted = world.start(['kvDeleteRange', { endKey: afterAllKeys }])
       for (let turn = 0; turn < delay; turn++) await undefined
       const { regionError } = await commit(world, startVersion, commitVersion)
       await world.settle(deleted)

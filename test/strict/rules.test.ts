@@ -26,7 +26,7 @@ it('with API V2, a range must stay within its mode', async () => {
   expect(served.triggeredRules()).toEqual([])
 
   await expect(scan('y')).rejects.toThrow('Key mode mismatched')
-  await expect(client.raw.deleteRange({ start: 'r', end: 's\0' })).rejects.toThrow('Key mode mismatched')
+  await expect(client.raw.checksum({ start: 'r', end: 's\0' })).rejects.toThrow('Key mode mismatched')
   expect(served.triggeredRules()).toEqual(['range-mode'])
 })
 

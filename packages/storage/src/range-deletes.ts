@@ -4,6 +4,8 @@ import {
   type ColumnFamily,
   compareBytes,
   emptyBytes,
+  KeyModeError,
+  KeyNotInRegionError,
   type KeyRange,
   type Modify,
   type Region,
@@ -14,11 +16,11 @@ import type { CommandCounter } from './command-counter.ts'
 import type { CommandScheduler } from './command-scheduler.ts'
 import { invalidRequestRangeError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
-import { checkBoundInRegion } from './region-snapshot.ts'
-import type { DeleteRangeRequest, UnsafeDestroyRangeRequest } from './request.ts'
+import { checkBoundInRegion, checkKeyInRegion } from './region-snapshot.ts'
+import type { DeleteRangeRequest, RequestContext, UnsafeDestroyRangeRequest } from './request.ts'
 import { StorageError } from './storage-error.ts'
 
-/** A request to delete the versioned keys in a range of user keys. An empty `end` is the end of the request's region. */
+/** A request to delete the versioned keys in a range of user keys. `end` is never empty. */
 export interface GuardedDeletion extends KeyRange {
   readonly command: 'delete_range' | 'raw_delete_range' | 'unsafe_destroy_range'
   /** Checks the request against its region, and returns its end as an encoded key. @throws RegionError */
@@ -47,13 +49,17 @@ export class RangeDeletes {
     this.#deps = deps
   }
 
-  /** Runs as a command, so that the region's in-memory pessimistic locks are deleted along with the persisted ones. */
+  /**
+   * Runs as a command, so that the region's in-memory pessimistic locks are deleted along with the persisted ones.
+   * @throws KV:Storage:InvalidReqRange unless the start is below the end
+   */
   async deleteRange({ context, startKey, endKey, notifyOnly }: DeleteRangeRequest): Promise<void> {
     const { apiVersion, clock, commandCounter, scheduler } = this.#deps
     commandCounter('delete_range')
     const start = encodeKey(startKey)
-    const end = endKey.length === 0 ? emptyBytes : encodeKey(endKey)
-    apiVersion.checkRanges(context.apiVersion ?? 0, 'txn', 'delete_range', [{ start, end }])
+    // As in TiKV, an empty end is the lowest key, so a request that omits it by mistake deletes nothing.
+    const end = encodeKey(endKey)
+    checkDeletionMode(apiVersion, context, 'txn', { start, end })
 
     const command: WriteCommand<Uint8Array> = {
       name: 'delete_range',
@@ -72,12 +78,11 @@ export class RangeDeletes {
     const options = executeOptions(context, clock)
     const execute = async (onLateOutcome?: () => void) =>
       void (await scheduler.execute(command, { ...options, onLateOutcome }))
-    const deletesNothing = notifyOnly || (endKey.length > 0 && compareBytes(startKey, endKey) >= 0)
-    if (deletesNothing) return execute()
+    if (notifyOnly || compareBytes(start, end) >= 0) return execute()
 
     const process: WriteCommand<Uint8Array>['process'] = ({ region }) => {
       buildRangeDeletions(region, start, end)
-      return { changes: [], response: end.length === 0 ? region.endKey : end }
+      return { changes: [], response: end }
     }
     const encodedEnd = () => scheduler.execute({ ...command, process }, options)
     await this.#guard({ command: 'delete_range', start: startKey, end: endKey, encodedEnd, destroy: execute })
@@ -115,15 +120,38 @@ export class RangeDeletes {
 /** Values are deleted last, so that neither a crash nor a reader finds a lock or a write record without its value. */
 const dataColumnFamilies = ['lock', 'write', 'default'] as const
 
-/** An empty end means the region's end. @throws KeyNotInRegionError, KV:Storage:InvalidReqRange */
-function buildRangeDeletions(region: Region, start: Uint8Array, requestedEnd: Uint8Array): readonly Modify[] {
-  const end = requestedEnd.length === 0 ? region.endKey : requestedEnd
-  checkBoundInRegion(start, region)
-  if (end.length !== 0) {
-    checkBoundInRegion(end, region)
-    const order = compareBytes(start, end)
-    if (order > 0) throw invalidRequestRangeError(start, end, region.startKey, region.endKey)
-    if (order === 0) return []
-  }
+function buildRangeDeletions(region: Region, start: Uint8Array, end: Uint8Array): readonly Modify[] {
+  checkDeletionBounds(region, { start, end })
   return dataColumnFamilies.map((cf) => ({ type: 'delete-range', cf, start, end }))
+}
+
+/**
+ * Checks the key mode of a deletion. With API V2, both bounds must begin with the same byte, but a raw range may also
+ * end at `s` (TiKV components/api_version/src/api_v2.rs, parse_range_mode).
+ * @param range raw keys, or encoded transactional keys
+ * @throws ApiVersionError, KeyModeError
+ */
+export function checkDeletionMode(
+  apiVersion: ApiVersion,
+  context: RequestContext,
+  kind: 'raw' | 'txn',
+  range: KeyRange,
+): void {
+  const command = kind === 'raw' ? 'raw_delete_range' : 'delete_range'
+  apiVersion.checkRanges(context.apiVersion ?? 0, kind, command, [range])
+  if (apiVersion.hasKeyspaces && range.end[0] !== range.start[0] && range.end.length > 1)
+    throw new KeyModeError(command, apiVersion.name, range)
+}
+
+/**
+ * Checks that a range of stored keys is not empty and lies within the region. An empty `end` is unbounded, so only the
+ * last region accepts it (TiKV components/raftstore/src/store/fsm/apply.rs, handle_delete_range).
+ * @throws KV:Storage:InvalidReqRange, KeyNotInRegionError
+ */
+export function checkDeletionBounds(region: Region, { start, end }: KeyRange): void {
+  if (end.length > 0 && compareBytes(start, end) >= 0)
+    throw invalidRequestRangeError(start, end, region.startKey, region.endKey)
+  checkKeyInRegion(start, region)
+  if (end.length > 0) checkBoundInRegion(end, region)
+  else if (region.endKey.length > 0) throw new KeyNotInRegionError(end, region)
 }

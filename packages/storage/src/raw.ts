@@ -17,9 +17,9 @@ import {
 import { ttlNotEnabledError, withCatch } from '@stratakv/core/internal'
 import type { CommandCounter } from './command-counter.ts'
 import type { CommandScheduler } from './command-scheduler.ts'
-import { invalidRequestRangeError, rawKeyTooLargeError } from './errors.ts'
+import { rawKeyTooLargeError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
-import type { GuardRangeDeletion } from './range-deletes.ts'
+import { checkDeletionBounds, checkDeletionMode, type GuardRangeDeletion } from './range-deletes.ts'
 import { atomicStoreCommand, compareAndSwapCommand } from './raw-commands.ts'
 import { visitRawEntries } from './raw-entries.ts'
 import { createRawReader, type RawReader } from './raw-reader.ts'
@@ -43,7 +43,7 @@ import type {
 } from './raw-request.ts'
 import { fillRangeEnds, type RawScanOptions, scanRawRange } from './raw-scan.ts'
 import type { ReadPool } from './read-pool.ts'
-import { checkBoundInRegion, checkKeyInRegion, forEachSequential, readSnapshot } from './region-snapshot.ts'
+import { checkKeyInRegion, forEachSequential, readSnapshot } from './region-snapshot.ts'
 import type { RequestContext } from './request.ts'
 import type { ResponseBudget, ResponseMemory } from './response-budget.ts'
 import { StorageError } from './storage-error.ts'
@@ -232,28 +232,21 @@ export class RawStore {
     })
   }
 
-  /** @throws KV:Storage:InvalidReqRange when the range ends before it starts */
+  /** @throws KV:Storage:InvalidReqRange unless the start is below the end, or the end is empty */
   async deleteRange(request: RawDeleteRangeRequest): Promise<void> {
     const { context, startKey: start, endKey: end } = request
     const { apiVersion, scheduler, clock } = this.#deps
     this.#countCommand('raw_delete_range')
-    apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_delete_range', [{ start, end }])
+    checkDeletionMode(apiVersion, context, 'raw', { start, end })
     const cf = apiVersion.rawColumnFamily(request.cf ?? '')
 
     const options = executeOptions(context, clock)
     const encodedStart = apiVersion.encodeRawKey(start)
     const region = await readSnapshot(this.#deps, context, (snapshot) => snapshot.region)
-    // An empty end is replaced by the region's current end. The write carries the region's epoch, so it is rejected if
-    // the region has changed since.
-    const encodedEnd = end.length === 0 ? region.endKey : apiVersion.encodeRawKey(end)
-    checkBoundInRegion(encodedStart, region)
-    if (encodedEnd.length !== 0) {
-      checkBoundInRegion(encodedEnd, region)
-      const order = compareBytes(encodedStart, encodedEnd)
-      if (order > 0) throw invalidRequestRangeError(encodedStart, encodedEnd, region.startKey, region.endKey)
-      if (order === 0) return
-    }
+    const encodedEnd = end.length === 0 ? end : apiVersion.encodeRawKey(end)
+    checkDeletionBounds(region, { start: encodedStart, end: encodedEnd })
 
+    // The write carries the region's epoch, so it is rejected if the region has changed since.
     const contextWithEpoch = { ...context.kv, epoch: context.kv.epoch ?? region.epoch }
     const changes = [{ type: 'delete-range', cf, start: encodedStart, end: encodedEnd }] as const
     const write = (onLateOutcome?: () => void) =>

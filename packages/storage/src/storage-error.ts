@@ -4,7 +4,10 @@ import { CodedError } from '@stratakv/core'
 export class StorageError extends CodedError<
   /** A raw key, as sent by the client, is longer than `storage.max-key-size`. */
   | 'KV:Storage:KeyTooLarge'
-  /** A range ends before it starts, or extends beyond the region. The keys are in the form of region boundaries. */
+  /**
+   * A range ends before it starts, extends beyond the region, or is to be deleted but empty. The keys are in the form of
+   * region boundaries.
+   */
   | 'KV:Storage:InvalidReqRange'
   /** A range of a raw batch scan is empty, or ends before it starts. */
   | 'STORAGE_INVALID_KEY_RANGES'

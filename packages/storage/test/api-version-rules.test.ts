@@ -77,7 +77,7 @@ describe.each(rawModes)('a storage of $name', (mode) => {
         const ofVersion: string[] = []
         for (const first of keyModes) {
           const { storage } = await rawFixture(mode)
-          const end = bytes(String.fromCharCode(first.charCodeAt(0) + 1))
+          const end = bytes(`${first}z`)
           const context = { kv: { regionId: 1 }, apiVersion }
           ofVersion.push(await outcomeOf(() => call(storage, context, bytes(`${first}key`), end)))
         }
@@ -86,4 +86,15 @@ describe.each(rawModes)('a storage of $name', (mode) => {
       expect(outcomes).toEqual(rules[mode.name][kind])
     })
   }
+})
+
+it('with API V2, only a raw deletion may end at the next mode, and only with a single byte', async () => {
+  const { storage } = await rawFixture(rawModes.find(({ name }) => name === 'V2')!)
+  const context = { kv: { regionId: 1 }, apiVersion: 2 }
+  const outcome = (call: Call, start: string, end: string) =>
+    outcomeOf(() => call(storage, context, bytes(start), bytes(end)))
+  expect(await outcome(rawCalls.deleteRange!, 'r', 's')).toBe('ok')
+  expect(await outcome(rawCalls.deleteRange!, 'r', 's\0\0\0')).toBe('mode')
+  expect(await outcome(txnCalls.deleteRange!, 'x', 'y')).toBe('mode')
+  expect(await outcome(txnCalls.scan!, 'x', 'y')).toBe('ok')
 })

@@ -325,7 +325,7 @@ describe('a region', () => {
     await expect(raw.put({ context: old, key: bytes('d'), value: bytes('v') })).rejects.toThrow(EpochNotMatchError)
   })
 
-  it('bounds an open-ended delete range, and rejects one that extends beyond it', async () => {
+  it('rejects a delete range that is empty or extends beyond it', async () => {
     const { storage, kv } = storageOn(regions)
     await filled(storage.raw, 'defg')
     await kv.engine.write([{ type: 'put', cf: 'default', key: bytes('i'), value: bytes('other') }], { sync: false })
@@ -334,11 +334,12 @@ describe('a region', () => {
     await expect(deleteRange('d', 'i')).rejects.toThrow(KeyNotInRegionError)
     await expect(deleteRange('a', 'e')).rejects.toThrow(KeyNotInRegionError)
     await expect(deleteRange('f', 'e')).rejects.toHaveProperty('code', 'KV:Storage:InvalidReqRange')
-    await deleteRange('e', 'e')
+    await expect(deleteRange('e', 'e')).rejects.toHaveProperty('code', 'KV:Storage:InvalidReqRange')
+    await expect(deleteRange('f', '')).rejects.toThrow(KeyNotInRegionError)
     await deleteRange('d', 'e')
     const left = storage.raw.scan({ context, startKey: bytes('d'), endKey: emptyBytes, limit: 9 })
     expect(format(await left)).toEqual(['e=E', 'f=F', 'g=G'])
-    await deleteRange('f', '')
+    await deleteRange('f', 'h')
     expect(await storage.raw.get(at('e'))).toEqual(bytes('E'))
     expect(await storage.raw.get(at('f'))).toBe(undefined)
     expect(await kv.engine.get('default', bytes('i'))).toEqual(bytes('other'))

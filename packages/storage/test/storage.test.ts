@@ -35,17 +35,16 @@ async function keysLeft(storage: Storage): Promise<string> {
 describe('a transactional delete range', () => {
   const region: Region = { ...wholeRegion, startKey: encodeKey(bytes('b')), endKey: encodeKey(bytes('y')) }
 
-  it('removes all versions in [start, end), where an empty end means the end of the region', async () => {
+  it('removes all versions in [start, end)', async () => {
     const { storage, kv } = storageOn([region])
     await write(storage, 'bcdefg', 10n)
     const deleteRange = (startKey: string, endKey: string, notifyOnly = false) =>
       storage.deleteRange({ context, startKey: bytes(startKey), endKey: bytes(endKey), notifyOnly })
     await deleteRange('c', 'e')
     expect(await keysLeft(storage)).toBe('befg')
-    await deleteRange('b', '', true)
-    await deleteRange('b', 'b')
+    await deleteRange('b', 'y', true)
     expect(await keysLeft(storage)).toBe('befg')
-    await deleteRange('f', '')
+    await deleteRange('f', 'y')
     expect(await keysLeft(storage)).toBe('be')
     const defaults = kv.engine.iterate('default')
     const left: (string | undefined)[] = []
@@ -54,6 +53,17 @@ describe('a transactional delete range', () => {
     }
     defaults.close()
     expect(left).toEqual(['b', 'e'])
+  })
+
+  it.each([
+    ['without an end', 'm', ''],
+    ['without bounds', '', ''],
+    ['whose start is its end', 'm', 'm'],
+  ])('rejects a range %s, as TiKV does', async (_, start, end) => {
+    const { storage, kv } = storageOn([wholeRegion])
+    const request = { context, startKey: bytes(start), endKey: bytes(end) }
+    await expect(storage.deleteRange(request)).rejects.toHaveProperty('code', 'KV:Storage:InvalidReqRange')
+    expect(kv.writes).toEqual([])
   })
 
   it('rejects a range that is outside the region, inverted, or of another API version', async () => {

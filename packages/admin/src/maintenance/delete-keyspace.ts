@@ -1,5 +1,5 @@
 import { apiVersionNamed, keyspaceRange } from '@stratakv/api-v2'
-import { firstKeyFrom } from '@stratakv/client/internal'
+import { firstKeyFrom, keyspaceBounds } from '@stratakv/client/internal'
 import { backupSource, keyspaceDeletionRecords } from '@stratakv/cluster-records'
 import { compareBytes, InvalidArgumentError, type KeyRange, RpcStatusError, rpcStatus, sleep } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
@@ -53,7 +53,10 @@ export async function deleteKeyspace(cluster: RemoteCluster, name: string): Prom
     await advanceTo('archived')
     if (keyspace.state !== 'tombstone') await sleep(clock, stateDelayMs)
     await client.resolveLocksBefore(await client.timestamp(), keyspaceRange('txn', keyspace.id), { force: true })
-    for (const mode of ['raw', 'txn'] as const) await deleteRange(connection, mode, keyspaceRange(mode, keyspace.id))
+    for (const mode of ['raw', 'txn'] as const) {
+      const { prefix: start, end } = keyspaceBounds(mode, keyspace.id)
+      await deleteRange(connection, mode, { start, end })
+    }
   }
   await advanceTo('tombstone')
 

@@ -144,6 +144,17 @@ it('a keyspace is deleted with its locks, under a follower that can still restor
   await expect(deleteKeyspace(cluster, 'DEFAULT')).rejects.toMatchObject({ argument: 'name' })
 })
 
+it('the last keyspace is deleted, although TiKV rejects a range that ends where it does', async () => {
+  const cluster = await serve()
+  await source.store.pdHttp.callV2('POST', '/keyspaces/id', { name: 'last', id: 0xff_ffff })
+  await using last = source.store.createClient({ keyspace: { id: 0xff_ffff, name: 'last' } })
+  await last.txn((txn) => txn.put('a', 'v'))
+  await last.raw.put('b', 'v')
+  await deleteKeyspace(cluster, 'last')
+  expect(await last.txn((txn) => txn.get('a'))).toBeUndefined()
+  expect(await last.raw.get('b')).toBeUndefined()
+})
+
 it('collectGarbage removes old versions now, but not those that a backup retains', async () => {
   const cluster = await serve()
   for (const value of ['1', '2', '3']) await put('key', value)

@@ -56,14 +56,6 @@ export function commandRules({ report, apiVersion, regionById }: CommandRulesDep
       const error = rangeError('raw_checksum', request.ranges)
       return error ? kvrpcpb.RawChecksumResponse.create({ error }) : next(request, call)
     },
-    kvDeleteRange: (next) => (request, call) => {
-      const error = rangeError('delete_range', [request])
-      return error ? kvrpcpb.DeleteRangeResponse.create({ error }) : next(request, call)
-    },
-    rawDeleteRange: (next) => (request, call) => {
-      const error = rangeError('raw_delete_range', [request])
-      return error ? kvrpcpb.RawDeleteRangeResponse.create({ error }) : next(request, call)
-    },
     kvPessimisticRollback: (next) => (request, call) => {
       if (request.keys.length > 0) return next(request, call)
       report('rollback-keys', 'pessimistic_rollback')
