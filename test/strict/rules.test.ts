@@ -1,6 +1,6 @@
 // @module-tag slow
 import { readFileSync } from 'node:fs'
-import { systemClock, systemRandom } from '@stratakv/core'
+import { composeTimestamp, physicalMs, systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { changeDataMethods, pdMethods, tikvMethods } from '@stratakv/proto'
 import { ChangeDataRequest, type Event } from '@stratakv/proto/cdcpb'
@@ -72,4 +72,29 @@ it('requests that TiKV treats differently get its response, or an error that nam
     .toMatchObject([{ compatibility: {} }, { duplicateRequest: {} }])
 
   expect([...served.triggeredRules(), 'range-mode'].sort()).toEqual(Object.keys(strictRules).sort())
+})
+
+it('a blocked lock request reports one lock, and leaves expired locks to its client', async () => {
+  await using served = await serveStrictNode(1)
+  const { client, store, route } = served
+  const keys = [...'abcdefghijklmnopqrst'].map(bytes)
+  const lock = (version: bigint) =>
+    store.call(
+      tikvMethods.kvPessimisticLock,
+      kvrpcpb.PessimisticLockRequest.create({
+        context: route.context,
+        mutations: keys.map((key) => kvrpcpb.Mutation.create({ op: kvrpcpb.Op.PessimisticLock, key })),
+        primaryLock: keys[0]!,
+        startVersion: version,
+        forUpdateTs: version,
+        lockTtl: 1,
+        waitTimeout: -1,
+      }),
+    )
+  const now = await client.timestamp()
+  await lock(composeTimestamp(physicalMs(now) - 1000, 0))
+
+  expect((await lock(now)).errors).toHaveLength(1)
+  const scan = kvrpcpb.ScanLockRequest.create({ context: route.context, maxVersion: now })
+  expect((await store.call(tikvMethods.kvScanLock, scan)).locks).toHaveLength(keys.length)
 })

@@ -8,6 +8,13 @@ const maxWaitMs = 500
 /** A scan that meets more locks does not wait, which bounds its work and memory. */
 const maxLockCount = 1024
 
+interface MemoryLockWaitDeps {
+  readonly clock: Clock
+  readonly concurrency: ConcurrencyManager
+  /** If true, a conflicting lock is thrown at once. */
+  readonly leavesLocksToClients?: boolean | undefined
+}
+
 /**
  * Waits for the async and one-phase commits in flight that a read conflicts with. TiKV returns their memory locks, which
  * costs the client a timestamp, two requests and a retry, although these locks are gone once their write is applied.
@@ -19,7 +26,7 @@ const maxLockCount = 1024
  * @throws MvccWriteConflictError at isolation level `rc-check-ts`
  */
 export function awaitMemoryLocks(
-  { clock, concurrency }: { readonly clock: Clock; readonly concurrency: ConcurrencyManager },
+  { clock, concurrency, leavesLocksToClients }: MemoryLockWaitDeps,
   { maxExecutionDurationMs }: ExecutionLimits,
   view: ReadView,
   visitLocks: (check: LockCheck) => void,
@@ -29,7 +36,8 @@ export function awaitMemoryLocks(
     // A lock in `committedLocks` conflicts too, because its value is not persisted yet.
     const conflict = checkMemoryLockConflict(key, lock, { ...view, committedLocks: undefined })
     if (!(conflict instanceof MvccError)) return
-    if (!(conflict instanceof KeyIsLockedError) || conflicts?.size === maxLockCount) throw conflict
+    if (!(conflict instanceof KeyIsLockedError) || leavesLocksToClients || conflicts?.size === maxLockCount)
+      throw conflict
     conflicts ??= new Map()
     conflicts.set(key, conflict)
   })

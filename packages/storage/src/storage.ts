@@ -91,6 +91,11 @@ export interface StorageDeps extends Pick<CommandSchedulerDeps, 'admitReplicatio
    */
   readonly checkSafePoint?: ((timestamp: Timestamp) => void) | undefined
   /**
+   * If true, a request reports the first lock that it meets, as in TiKV: a read does not wait for a commit in flight, and
+   * a lock request neither reports nor resolves further expired locks. Default: false.
+   */
+  readonly leavesLocksToClients?: boolean | undefined
+  /**
    * Called every ten seconds or so with the regions that reject prewrites, because this store cannot reach PD. It
    * should transfer their leadership, and must not throw. If omitted, they wait for PD.
    */
@@ -330,6 +335,7 @@ export class Storage {
   lockKeys(request: PessimisticLockRequest): Promise<readonly LockedKeyResult[]> {
     return this.#lockOrWait(request).catch(async (error) => {
       if (!(error instanceof KeysAreLockedError)) throw error
+      if (this.#deps.leavesLocksToClients) throw new KeysAreLockedError(error.lockInfo, [])
       const execute = <R>(command: WriteCommand<R>) => this.execute(command, request.context)
       throw await resolveExpiredLocks({ concurrency: this.concurrency, execute }, request, error)
     })

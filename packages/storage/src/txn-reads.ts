@@ -64,6 +64,7 @@ export interface TxnReadsDeps {
   readonly responseMemory: ResponseMemory
   readonly concurrency: ConcurrencyManager
   readonly commandCounter: CommandCounter
+  readonly leavesLocksToClients?: boolean | undefined
   readonly checkSafePoint?: ((readTs: Timestamp) => void) | undefined
 }
 

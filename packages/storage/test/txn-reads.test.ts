@@ -136,6 +136,12 @@ describe('reads and memory locks', () => {
     expect(await reads).toEqual([bytes('2'), bytes('2'), ['a=1', 'k=2'], ['k=2', 'a=1', 'k=2']])
   })
 
+  it('a read gets the lock at once if locks are left to clients', async () => {
+    fixture = storageOn(undefined, {}, { leavesLocksToClients: true })
+    guard('k', 45n)
+    await expect(async () => get('k', 50n)).rejects.toMatchObject({ lockInfo: { startTs: 45n } })
+  })
+
   it('a read gets the lock of a commit that does not finish', async () => {
     const [first] = [guard('a', 44n), guard('k', 45n)]
     const failure = expect(scan()).rejects.toMatchObject({ lockInfo: { startTs: 45n } })

@@ -67,6 +67,7 @@ export async function openCommands(
       slowWrites: slowCommands,
       resignLeadership: (regionIds) => void raft.raftStore.evictLeaders(resignTimeoutMs, regionIds),
       checkSafePoint: modules.hasExtensions ? (timestamp) => safePointGuard.check(timestamp) : undefined,
+      leavesLocksToClients: !modules.hasExtensions,
       destroyRange: modules.intercept('destroyRange', rangeDestroyer(raft)),
     },
     storageOptions(config, runtime.budgets),
