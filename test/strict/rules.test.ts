@@ -30,6 +30,19 @@ it('with API V2, a range must stay within its mode', async () => {
   expect(served.triggeredRules()).toEqual(['range-mode'])
 })
 
+it('a read far ahead of PD is rejected, unless it asks for the latest version', async () => {
+  await using served = await serveStrictNode(1)
+  const { client, store, route } = served
+  const get = (version: bigint) =>
+    store.call(tikvMethods.kvGet, kvrpcpb.GetRequest.create({ context: route.context, key: bytes('k'), version }))
+  const now = await client.timestamp()
+
+  expect((await get(now + composeTimestamp(30_000, 0))).notFound).toBe(true)
+  expect((await get(2n ** 64n - 1n)).notFound).toBe(true)
+  expect((await get(now + composeTimestamp(600_000, 0))).error?.abort).toContain('ahead of PD')
+  expect(served.triggeredRules()).toEqual(['future-read'])
+})
+
 it('requests that TiKV treats differently get its response, or an error that names the rule', async () => {
   await using served = await serveStrictNode(1)
   const {
@@ -71,7 +84,7 @@ it('requests that TiKV treats differently get its response, or an error that nam
     .poll(() => errors.map(({ event }) => event?.value))
     .toMatchObject([{ compatibility: {} }, { duplicateRequest: {} }])
 
-  expect([...served.triggeredRules(), 'range-mode'].sort()).toEqual(Object.keys(strictRules).sort())
+  expect([...served.triggeredRules(), 'range-mode', 'future-read'].sort()).toEqual(Object.keys(strictRules).sort())
 })
 
 it('a blocked lock request reports one lock, and leaves expired locks to its client', async () => {

@@ -1,4 +1,14 @@
-import { type ApiVersion, KeyModeError, type KeyRange, type Region, type RegionId } from '@stratakv/core'
+import {
+  type ApiVersion,
+  KeyModeError,
+  type KeyRange,
+  maxTimestamp,
+  physicalMs,
+  type Region,
+  type RegionId,
+  type Timestamp,
+} from '@stratakv/core'
+import type * as coprocessor from '@stratakv/proto/coprocessor'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { CommandHandler, CommandInterceptors } from '@stratakv/server'
 import type { ReportRule, strictRules } from './rules.ts'
@@ -6,8 +16,12 @@ import type { ReportRule, strictRules } from './rules.ts'
 export interface CommandRulesDeps {
   readonly report: ReportRule
   apiVersion(): ApiVersion
+  /** PD's time. */
+  unixMs(): number
   regionById(id: RegionId): Region | undefined
 }
+
+const maxReadDriftMs = 60_000
 
 interface Bounds {
   readonly startKey: Uint8Array
@@ -15,7 +29,7 @@ interface Bounds {
 }
 
 /** Responds as TiKV would. Where TiKV would crash or write something else than was requested, the request is rejected. */
-export function commandRules({ report, apiVersion, regionById }: CommandRulesDeps): CommandInterceptors {
+export function commandRules({ report, apiVersion, unixMs, regionById }: CommandRulesDeps): CommandInterceptors {
   const rangeError = (command: string, ranges: readonly Bounds[]) => {
     const invalid = apiVersion().hasKeyspaces
       ? ranges.map(toRange).find((range) => !hasOneMode(command, range))
@@ -29,9 +43,15 @@ export function commandRules({ report, apiVersion, regionById }: CommandRulesDep
     <Res>(next: CommandHandler<Req, Res>): CommandHandler<Req, Res> =>
     (request, call) =>
       applies(request) ? call.reject(report(rule, command)) : next(request, call)
+  const isFuture = (readTs: Timestamp) => readTs !== maxTimestamp && physicalMs(readTs) > unixMs() + maxReadDriftMs
 
   return {
+    kvGet: rejectIf<kvrpcpb.GetRequest>('future-read', 'get', ({ version }) => isFuture(version)),
+    kvBatchGet: rejectIf<kvrpcpb.BatchGetRequest>('future-read', 'batch_get', ({ version }) => isFuture(version)),
+    kvScanLock: rejectIf<kvrpcpb.ScanLockRequest>('future-read', 'scan_lock', ({ maxVersion }) => isFuture(maxVersion)),
+    coprocessor: rejectIf<coprocessor.Request>('future-read', 'coprocessor', ({ startTs }) => isFuture(startTs)),
     kvScan: (next) => (request, call) => {
+      if (isFuture(request.version)) return call.reject(report('future-read', 'scan'))
       const error = rangeError('scan', [request])
       if (error !== undefined) return scanError(error)
       const isInFirstRegion = !regionById(request.context?.regionId ?? 0)?.startKey.length

@@ -32,6 +32,10 @@ export const strictRules = {
     text: '`RawCompareAndSwap` ignores `delete`, and writes the value',
     source: 'tikv src/server/service/kv.rs, future_raw_compare_and_swap',
   },
+  'future-read': {
+    text: 'In 8.5, a read more than 60 s ahead of PD is rejected, except at the timestamp 2^64-1',
+    source: 'tikv components/concurrency_manager/src/lib.rs, update_max_ts',
+  },
   'feed-api': {
     text: 'A change feed with the `kv_api` TxnKV is rejected',
     source: 'tikv components/cdc/src/service.rs, validate_kv_api',

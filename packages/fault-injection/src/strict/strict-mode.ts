@@ -75,7 +75,12 @@ export function strictMode(): Module<StrictMode> {
 
       node.disableExtensions()
       node.intercept({
-        ...commandRules({ report, apiVersion, regionById: (id) => internalsOf(store).raftStore.view(id)?.region }),
+        ...commandRules({
+          report,
+          apiVersion,
+          unixMs: () => internalsOf(store).clock.unixMs(),
+          regionById: (id) => internalsOf(store).raftStore.view(id)?.region,
+        }),
         portMethod: (next) => (unknownMethods.has(next.method.path) ? unimplemented(next, report) : next),
         storeMethod(next) {
           const isMultiplexed = next.method.path === changeDataMethods.eventFeedV2.path
