@@ -23,14 +23,15 @@ export class KeyDeleter {
    * Deletes in batches, so a failure leaves a part of the range.
    * @param range user keys, with their keyspace prefix. An empty end is unbounded.
    * @param kinds `all` includes the raw keys of keyspaces
+   * @param afterRead runs in each transaction, after it has read the keys that it will delete. It throws to stop.
    */
-  async delete(range: KeyRange, kinds: 'txn' | 'all'): Promise<void> {
-    if (!this.#deps.hasKeyspaces) return deleteTxnKeys(this.#client(undefined), range)
+  async delete(range: KeyRange, kinds: 'txn' | 'all', afterRead?: () => Promise<void>): Promise<void> {
+    if (!this.#deps.hasKeyspaces) return deleteTxnKeys(this.#client(undefined), range, afterRead)
     for (const modeRange of keyModeRanges()) {
       const part = intersection(range, modeRange)
       if (part === undefined) continue
       const mode = keyModeOf(modeRange.start)
-      if (mode !== 'raw') await deleteTxnKeys(this.#client(mode === 'txn' ? '*' : undefined), part)
+      if (mode !== 'raw') await deleteTxnKeys(this.#client(mode === 'txn' ? '*' : undefined), part, afterRead)
       else if (kinds === 'all') await deleteRawKeys(this.#client('*'), part)
     }
   }
@@ -54,11 +55,16 @@ function intersection({ start, end }: KeyRange, { start: first, end: limit }: Ke
   return compareBytes(part.start, part.end) < 0 ? part : undefined
 }
 
-function deleteTxnKeys(client: TikvClient, range: KeyRange): Promise<void> {
+function deleteTxnKeys(
+  client: TikvClient,
+  range: KeyRange,
+  afterRead: (() => Promise<void>) | undefined,
+): Promise<void> {
   return inBatches(range, (rest) =>
     client.txn(
       async (txn) => {
         const keys = await keysOf(txn.scan(rest, { limit: batchKeyCount, keyOnly: true }))
+        await afterRead?.()
         for (const key of keys) txn.delete(key)
         return keys
       },

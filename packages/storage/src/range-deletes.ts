@@ -7,6 +7,8 @@ import {
   KeyModeError,
   KeyNotInRegionError,
   type KeyRange,
+  type Kv,
+  type KvContext,
   type Modify,
   type Region,
 } from '@stratakv/core'
@@ -16,15 +18,22 @@ import type { CommandCounter } from './command-counter.ts'
 import type { CommandScheduler } from './command-scheduler.ts'
 import { invalidRequestRangeError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
-import { checkBoundInRegion, checkKeyInRegion } from './region-snapshot.ts'
+import { checkBoundInRegion, checkKeyInRegion, readSnapshot } from './region-snapshot.ts'
 import type { DeleteRangeRequest, RequestContext, UnsafeDestroyRangeRequest } from './request.ts'
 import { StorageError } from './storage-error.ts'
 
-/** A request to delete the versioned keys in a range of user keys. `end` is never empty. */
+/**
+ * A request to delete the versioned keys in a range of user keys. `end` is never empty.
+ *
+ * It may take long, so its client may meanwhile repeat it elsewhere, get a response, and write new keys. To spare those, a
+ * request to a region deletes only what it has read while this store has led the region, unchanged since its arrival.
+ */
 export interface GuardedDeletion extends KeyRange {
   readonly command: 'delete_range' | 'raw_delete_range' | 'unsafe_destroy_range'
-  /** Checks the request against its region, and returns its end as an encoded key. @throws RegionError */
-  encodedEnd(): Promise<Uint8Array>
+  /** Call it between reading keys and deleting them in that transaction. @throws RegionError if the region has changed */
+  readonly checkRegion?: () => Promise<void>
+  /** Deletes raw keys with ordinary writes to the region, because they have no transactions. @throws RegionError */
+  readonly deleteKeys?: () => Promise<void>
   /** Removes all versions. @param onLateOutcome see `ExecuteOptions` */
   destroy(onLateOutcome?: () => void): Promise<void>
 }
@@ -35,6 +44,7 @@ export type GuardRangeDeletion = (deletion: GuardedDeletion) => Promise<void>
 export interface RangeDeletesDeps {
   readonly apiVersion: ApiVersion
   readonly clock: Clock
+  readonly kv: Kv
   readonly scheduler: CommandScheduler
   readonly commandCounter: CommandCounter
   readonly guardRangeDeletion?: GuardRangeDeletion | undefined
@@ -61,31 +71,24 @@ export class RangeDeletes {
     const end = encodeKey(endKey)
     checkDeletionMode(apiVersion, context, 'txn', { start, end })
 
-    const command: WriteCommand<Uint8Array> = {
+    const changes = notifyOnly ? [] : dataColumnFamilies.map((cf): Modify => ({ type: 'delete-range', cf, start, end }))
+    const kv = await pinRegion(this.#deps, context, { start, end })
+    const command: WriteCommand<void> = {
       name: 'delete_range',
-      kv: context.kv,
+      kv,
       latchKeys: [],
       firstKey: startKey,
       writeBytes: dataColumnFamilies.length * (start.length + end.length),
       purpose: 'normal',
       isHighPriority: false,
-      process({ region }) {
-        const deletions = buildRangeDeletions(region, start, end)
-        return { changes: notifyOnly ? [] : deletions, response: end }
-      },
+      process: () => ({ changes, response: undefined }),
     }
 
     const options = executeOptions(context, clock)
-    const execute = async (onLateOutcome?: () => void) =>
-      void (await scheduler.execute(command, { ...options, onLateOutcome }))
-    if (notifyOnly || compareBytes(start, end) >= 0) return execute()
-
-    const process: WriteCommand<Uint8Array>['process'] = ({ region }) => {
-      buildRangeDeletions(region, start, end)
-      return { changes: [], response: end }
-    }
-    const encodedEnd = () => scheduler.execute({ ...command, process }, options)
-    await this.#guard({ command: 'delete_range', start: startKey, end: endKey, encodedEnd, destroy: execute })
+    const destroy = (onLateOutcome?: () => void) => scheduler.execute(command, { ...options, onLateOutcome })
+    if (notifyOnly) return destroy()
+    const checkRegion = async () => readSnapshot(this.#deps, { kv }, () => {})
+    await this.#guard({ command: 'delete_range', start: startKey, end: endKey, checkRegion, destroy })
   }
 
   async unsafeDestroyRange({ startKey, endKey }: UnsafeDestroyRangeRequest): Promise<void> {
@@ -107,7 +110,6 @@ export class RangeDeletes {
       command: 'unsafe_destroy_range',
       start: startKey,
       end: endKey,
-      encodedEnd: async () => end,
       destroy,
     })
   }
@@ -120,9 +122,22 @@ export class RangeDeletes {
 /** Values are deleted last, so that neither a crash nor a reader finds a lock or a write record without its value. */
 const dataColumnFamilies = ['lock', 'write', 'default'] as const
 
-function buildRangeDeletions(region: Region, start: Uint8Array, end: Uint8Array): readonly Modify[] {
-  checkDeletionBounds(region, { start, end })
-  return dataColumnFamilies.map((cf) => ({ type: 'delete-range', cf, start, end }))
+/**
+ * Checks the bounds of a deletion. Returns a context that is valid only while this store leads the region without
+ * interruption, and its range is unchanged.
+ * @param range stored keys
+ * @throws RegionError, KV:Storage:InvalidReqRange
+ */
+export async function pinRegion(
+  deps: Pick<RangeDeletesDeps, 'clock' | 'kv'>,
+  context: RequestContext,
+  range: KeyRange,
+): Promise<KvContext> {
+  const kv = { ...context.kv, replicaRead: false, staleReadTs: undefined }
+  return readSnapshot(deps, { ...context, kv }, ({ region, term }) => {
+    checkDeletionBounds(region, range)
+    return { ...kv, epoch: region.epoch, term }
+  })
 }
 
 /**
@@ -148,7 +163,7 @@ export function checkDeletionMode(
  * last region accepts it (TiKV components/raftstore/src/store/fsm/apply.rs, handle_delete_range).
  * @throws KV:Storage:InvalidReqRange, KeyNotInRegionError
  */
-export function checkDeletionBounds(region: Region, { start, end }: KeyRange): void {
+function checkDeletionBounds(region: Region, { start, end }: KeyRange): void {
   if (end.length > 0 && compareBytes(start, end) >= 0)
     throw invalidRequestRangeError(start, end, region.startKey, region.endKey)
   checkKeyInRegion(start, region)

@@ -1,4 +1,4 @@
-import { type ApiVersion, ServerIsBusyError } from '@stratakv/core'
+import { type ApiVersion, type KeyRange, ServerIsBusyError } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
 import { type HistoryReaders, isHistoryNeeded } from './history-readers.ts'
 import type { GuardedDeletion } from './range-deletes.ts'
@@ -10,11 +10,11 @@ export interface RangeDeletionGuardDeps {
   readonly readers: HistoryReaders
   /**
    * Deletes keys with ordinary writes, in whichever regions they are.
-   * @param start a user key
-   * @param encodedEnd an encoded key, which may be a region boundary between two user keys. Empty if unbounded.
+   * @param range user keys
    * @param kinds `all` includes versioned raw keys
+   * @param afterRead see `GuardedDeletion.checkRegion`
    */
-  deleteKeys(start: Uint8Array, encodedEnd: Uint8Array, kinds: 'txn' | 'all'): Promise<void>
+  deleteKeys(range: KeyRange, kinds: 'txn' | 'all', afterRead?: () => Promise<void>): Promise<void>
 }
 
 /**
@@ -24,7 +24,7 @@ export interface RangeDeletionGuardDeps {
  */
 export class RangeDeletionGuard {
   readonly #deps: RangeDeletionGuardDeps
-  /** By range. A client that has timed out repeats its request, which should not compete with the first. */
+  /** By range. A client that has timed out repeats its request, which must not be acknowledged while the first can still delete keys. */
   readonly #running = new Map<string, Promise<void>>()
 
   constructor(deps: RangeDeletionGuardDeps) {
@@ -32,15 +32,18 @@ export class RangeDeletionGuard {
   }
 
   async run(deletion: GuardedDeletion): Promise<void> {
-    if (!(await this.#needsHistory(deletion)) && (await this.#destroy(deletion))) return
-
-    const { command, start } = deletion
-    const encodedEnd = await deletion.encodedEnd()
-    const id = `${command} ${toHex(start)} ${toHex(encodedEnd)}`
-    const deleteKeys = () => this.#deps.deleteKeys(start, encodedEnd, command === 'delete_range' ? 'txn' : 'all')
-    const running = (this.#running.get(id) ?? Promise.resolve()).then(deleteKeys, deleteKeys)
+    const id = `${deletion.command} ${toHex(deletion.start)} ${toHex(deletion.end)}`
+    const run = () => this.#run(deletion)
+    const running = this.#running.get(id)?.then(run, run) ?? run()
     this.#running.set(id, running)
     await running.finally(() => this.#running.get(id) === running && this.#running.delete(id))
+  }
+
+  async #run(deletion: GuardedDeletion): Promise<void> {
+    if (!(await this.#needsHistory(deletion)) && (await this.#destroy(deletion))) return
+    const { command, start, end, checkRegion, deleteKeys } = deletion
+    if (deleteKeys !== undefined) return deleteKeys()
+    return this.#deps.deleteKeys({ start, end }, command === 'delete_range' ? 'txn' : 'all', checkRegion)
   }
 
   /**

@@ -5,6 +5,7 @@ import {
   type ColumnFamily,
   chain,
   compareBytes,
+  concatBytes,
   type EngineReader,
   emptyBytes,
   type KeyChange,
@@ -19,7 +20,7 @@ import type { CommandCounter } from './command-counter.ts'
 import type { CommandScheduler } from './command-scheduler.ts'
 import { rawKeyTooLargeError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
-import { checkDeletionBounds, checkDeletionMode, type GuardRangeDeletion } from './range-deletes.ts'
+import { checkDeletionMode, type GuardRangeDeletion, pinRegion } from './range-deletes.ts'
 import { atomicStoreCommand, compareAndSwapCommand } from './raw-commands.ts'
 import { visitRawEntries } from './raw-entries.ts'
 import { createRawReader, type RawReader } from './raw-reader.ts'
@@ -53,6 +54,8 @@ import { VersionDensity } from './version-density.ts'
 
 /** Number of keys that a batch get reads between checks of its response size budget and time slice. */
 const pageKeyCount = 256
+
+const deletionBatchKeyCount = 512
 
 export interface RawStoreDeps {
   readonly kv: Kv
@@ -242,19 +245,26 @@ export class RawStore {
 
     const options = executeOptions(context, clock)
     const encodedStart = apiVersion.encodeRawKey(start)
-    const region = await readSnapshot(this.#deps, context, (snapshot) => snapshot.region)
     const encodedEnd = end.length === 0 ? end : apiVersion.encodeRawKey(end)
-    checkDeletionBounds(region, { start: encodedStart, end: encodedEnd })
-
-    // The write carries the region's epoch, so it is rejected if the region has changed since.
-    const contextWithEpoch = { ...context.kv, epoch: context.kv.epoch ?? region.epoch }
+    const kv = await pinRegion(this.#deps, context, { start: encodedStart, end: encodedEnd })
     const changes = [{ type: 'delete-range', cf, start: encodedStart, end: encodedEnd }] as const
     const write = (onLateOutcome?: () => void) =>
-      scheduler.write('raw_delete_range', contextWithEpoch, changes, { ...options, firstKey: start, onLateOutcome })
+      scheduler.write('raw_delete_range', kv, changes, { ...options, firstKey: start, onLateOutcome })
     // Raw keys without versions have neither snapshots nor a change feed that the deletion could invalidate.
     const guard = apiVersion.rawVersions && this.#deps.guardRangeDeletion
-    await (guard?.({ command: 'raw_delete_range', start, end, encodedEnd: async () => encodedEnd, destroy: write }) ??
-      write())
+    const deleteKeys = () => this.#deleteKeys({ ...request, context: { ...context, kv } })
+    await (guard?.({ command: 'raw_delete_range', start, end, deleteKeys, destroy: write }) ?? write())
+  }
+
+  /** Deletes in batches, so a failure leaves a part of the range. */
+  async #deleteKeys(request: RawDeleteRangeRequest): Promise<void> {
+    for (let { startKey } = request; ; ) {
+      const pairs = await this.scan({ ...request, startKey, limit: deletionBatchKeyCount, keyOnly: true })
+      const keys = pairs.map(({ key }) => key)
+      if (keys.length > 0) await this.batchDelete({ ...request, keys })
+      if (keys.length < deletionBatchKeyCount) return
+      startKey = concatBytes(keys.at(-1)!, Uint8Array.of(0))
+    }
   }
 
   /**

@@ -1,4 +1,4 @@
-import { firstKeyFrom, KeyDeleter } from '@stratakv/client/internal'
+import { KeyDeleter } from '@stratakv/client/internal'
 import { fetchSafePointServices } from '@stratakv/client/internal/pd-http'
 import { rangeDeletionSource } from '@stratakv/cluster-records'
 import { composeTimestamp, type MemoryLockTable } from '@stratakv/core'
@@ -99,7 +99,7 @@ function openRangeDeletionGuard(
     apiVersion,
     log,
     readers: { records, placementDriver, isWatched, safePointServices },
-    deleteKeys: (start, encodedEnd, kinds) => deleter.delete({ start, end: firstKeyFrom(encodedEnd) }, kinds),
+    deleteKeys: (range, kinds, afterRead) => deleter.delete(range, kinds, afterRead),
   })
 }
 
