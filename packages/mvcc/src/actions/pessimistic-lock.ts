@@ -84,8 +84,16 @@ export function* acquirePessimisticLock(
       const outcome = yield* buildOutcome(reader, key, 'value', newestData, undefined)
       return { ...outcome, conflictTs: existingLock.forUpdateTs }
     }
-    // The existing lock rules out a write conflict, but the request that acquired it may not have checked for
-    // existence (tikv#14037).
+    // The lock rules out a conflict only above its own for_update_ts. The client may not know that it has this lock: a
+    // request that it has abandoned can succeed later.
+    if (existingLock.forUpdateTs > forUpdateTs) {
+      const newestData = yield* reader.dataWriteSteps(key, maxTimestamp)
+      if (newestData !== undefined && newestData.commitTs > forUpdateTs) {
+        const { write, commitTs } = newestData
+        throw new MvccWriteConflictError(startTs, write.startTs, commitTs, decodeKey(key), properties.primary)
+      }
+    }
+    // The request that acquired the lock may not have checked for existence (tikv#14037).
     const dataWrite = needsData ? yield* reader.dataWriteSteps(key, forUpdateTs) : undefined
     if (mustNotExist && dataWrite?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
     return yield* buildOutcome(reader, key, returns, dataWrite, updatedLock(properties, existingLock))

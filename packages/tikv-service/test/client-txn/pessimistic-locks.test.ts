@@ -101,6 +101,22 @@ describe('the locks of a pessimistic transaction', () => {
     expect(paths).not.toContain(tikvMethods.kvBatchRollback.path)
   })
 
+  it('do not hide a commit from a transaction whose abandoned request has locked the key', async () => {
+    await settle(connect().txn((txn) => txn.put('a', 'old')))
+    const txn = await settle(connect().begin({ mode }))
+    await settle(connect().txn((other) => other.put('a', 'new')))
+    // The fair lock request that the transaction has given up on.
+    const { startTs } = txn
+    const key = new TextEncoder().encode('a')
+    const context = { kv: { regionId: (await cluster.placementDriver.regionByKey(encodeBytes(key)))!.region.id } }
+    const request = { context, keys: [{ key }], primary: key, startTs, forUpdateTs: startTs, lockTtlMs: 3000 }
+    await settle(cluster.storage.lockKeys({ ...request, allowsConflict: true }))
+
+    const [value] = await settle(txn.lock(['a', 'b']))
+    expect(text(value)).toBe('new')
+    await settle(txn.rollback())
+  })
+
   describe('with lockAfterConflicts', () => {
     const options = { lockAfterConflicts: 1, lockTtlMs: 3000 }
     /** Makes the first attempt conflict on `a`, and runs `retry` in the later ones. */
