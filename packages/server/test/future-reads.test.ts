@@ -106,6 +106,13 @@ it('keeps a read repeatable that arrives while a prewrite waits for PD', async (
   expect(value).toEqual(key)
 })
 
+it('commits in one phase even if PD takes two seconds to respond', async () => {
+  world.link.responseDelayMs = 2000
+  const startTs = await now()
+  await get(await ahead(hourMs))
+  expect((await prewrite(startTs)).onePhaseCommitTs).toBeGreaterThan(startTs)
+})
+
 it('does not rely on a response that PD sent before a read', async () => {
   world.link.responseDelayMs = 50
   const startTs = await now()

@@ -1,6 +1,6 @@
 import type { Clock, Instant, PlacementDriver, Timer, Timestamp } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
-import { retryLaterError } from './errors.ts'
+import { PdUnreachableError } from './errors.ts'
 
 export interface BatchTsoProviderDeps {
   readonly clock: Clock
@@ -39,7 +39,6 @@ const requestTimeoutMs = 1_000
  * Maximum number of attempts per fetch. A fetch is retried if a concurrent `advanceMinTs` call made the response stale.
  */
 const maxFetchAttempts = 3
-const unavailableMessage = 'failed to get timestamps from PD'
 
 /**
  * Prefetches batches of timestamps from PD, so that a write need not request its own. Timestamps are allocated in
@@ -106,7 +105,7 @@ export class BatchTsoProvider {
   #startFetch(): Promise<void> {
     let timer: Timer | undefined
     const timeout = new Promise<never>((_, reject) => {
-      timer = this.#deps.clock.after(requestTimeoutMs, () => reject(retryLaterError(0, unavailableMessage)))
+      timer = this.#deps.clock.after(requestTimeoutMs, () => reject(new PdUnreachableError(0)))
     })
     // A response that arrives after the timeout is ignored, because a newer batch may have been fetched by then.
     this.#fetch = Promise.race([this.#request(), timeout])
@@ -129,11 +128,11 @@ export class BatchTsoProvider {
       const count = this.#neededCount()
       const last = await this.#deps.placementDriver.timestamps(count).catch(() => {
         // The original error is dropped: other components call PD more often and already report its failures.
-        throw retryLaterError(0, unavailableMessage)
+        throw new PdUnreachableError(0)
       })
       if (last >= this.#next) return { count, last }
     }
-    throw retryLaterError(0, unavailableMessage)
+    throw new PdUnreachableError(0)
   }
 
   /** The number of timestamps needed for `allocAheadMs` at the rate since the last fetch. */

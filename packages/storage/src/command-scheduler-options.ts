@@ -12,9 +12,11 @@ import type { CommandEnv } from './command.ts'
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 import type { SlowWriteLog } from './slow-writes.ts'
 
-export interface CommandSchedulerDeps extends Pick<CommandEnv, 'checkSafePoint' | 'onPdUnreachable' | 'rawKeys'> {
+export interface CommandSchedulerDeps extends Pick<CommandEnv, 'checkSafePoint' | 'rawKeys'> {
   readonly kv: Kv
   readonly admission: WriteAdmission
+  /** Called when a write to the region fails only because PD does not respond. */
+  readonly onPdUnreachable?: ((regionId: RegionId) => void) | undefined
   /** Asked before `admission`. Rejects a write that its region cannot replicate in time. Default: admits all. */
   readonly admitReplication?: (regionId: RegionId) => 'admitted' | AdmissionRejection
   readonly clock: Clock

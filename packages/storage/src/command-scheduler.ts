@@ -29,7 +29,7 @@ import type {
 } from './command-scheduler-options.ts'
 import type { KeyGuard } from './concurrency-manager.ts'
 import { Deadlines } from './deadlines.ts'
-import { commandCancelledError, retryLaterError } from './errors.ts'
+import { commandCancelledError, PdUnreachableError, retryLaterError } from './errors.ts'
 import { createLatches, type Latches, type LatchTicket } from './latches.ts'
 import { beginLockRemoval, wakeUpWaiters } from './lock-release.ts'
 import { createWriteTimerFactory, type WriteTimer } from './raft-metrics.ts'
@@ -182,12 +182,11 @@ export class CommandScheduler {
     this.#deps = deps
     this.#options = options
     this.#waiterManager = deps.waiterManager ?? noopWaiterManager()
-    const { clock, concurrency, checkSafePoint, onPdUnreachable, rawKeys } = deps
+    const { clock, concurrency, checkSafePoint, rawKeys } = deps
     this.#env = {
       clock,
       concurrency,
       checkSafePoint,
-      onPdUnreachable,
       rawKeys,
       waiterManager: this.#waiterManager,
       maxKeyBytes: options.maxKeyBytes,
@@ -639,6 +638,7 @@ export class CommandScheduler {
 
   #fail<R>(task: Task<R>, error: unknown): void {
     this.#countStage(task.job, 'error')
+    if (error instanceof PdUnreachableError) this.#deps.onPdUnreachable?.(task.job.kv.regionId)
     task.reject(error)
     this.#finish(task)
   }

@@ -7,7 +7,6 @@ import type {
   KvSnapshot,
   MaybePromise,
   Modify,
-  RegionId,
   Timestamp,
   WaiterManager,
   WritePurpose,
@@ -33,8 +32,6 @@ export interface CommandEnv {
    * assumed to be off.
    */
   readonly checkSafePoint?: ((startTs: Timestamp) => void) | undefined
-  /** Called when a prewrite to the region fails only because PD does not respond. */
-  readonly onPdUnreachable?: ((regionId: RegionId) => void) | undefined
 }
 
 /** The locks of one transaction that a write releases. */

@@ -41,6 +41,13 @@ export function retryLaterError(regionId: RegionId, reason: string): RegionError
   return new ReadIndexNotReadyError(regionId, reason)
 }
 
+/** A {@link retryLaterError} for a write that needs PD. If the condition lasts, the store gives up the region. */
+export class PdUnreachableError extends ReadIndexNotReadyError {
+  constructor(regionId: RegionId) {
+    super(regionId, 'the store cannot reach PD')
+  }
+}
+
 export function commandCancelledError(command: string): StorageError {
   return new StorageError('STORAGE_COMMAND_CANCELLED', `${command} was cancelled by its client`)
 }

@@ -7,7 +7,7 @@ import {
   WriteOutcomeUnknownError,
   type WriteStage,
 } from '@stratakv/core'
-import { retryLaterError } from './errors.ts'
+import { PdUnreachableError } from './errors.ts'
 import type { MaxTsSync } from './max-ts-sync.ts'
 import type { RawWriteTracker } from './raw-write-tracker.ts'
 
@@ -77,7 +77,7 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
   async #notSyncedError(context: KvContext): Promise<Error> {
     const snapshot = await this.#deps.kv.snapshot({ ...context, replicaRead: false })
     snapshot.release()
-    return retryLaterError(context.regionId, 'the store cannot reach PD')
+    return new PdUnreachableError(context.regionId)
   }
 }
 

@@ -96,7 +96,7 @@ export interface StorageDeps extends Pick<CommandSchedulerDeps, 'admitReplicatio
    */
   readonly leavesLocksToClients?: boolean | undefined
   /**
-   * Called every ten seconds or so with the regions that reject prewrites, because this store cannot reach PD. It
+   * Called every ten seconds or so with the regions that reject writes, because this store cannot reach PD. It
    * should transfer their leadership, and must not throw. If omitted, they wait for PD.
    */
   readonly resignLeadership?: ((regionIds: ReadonlySet<RegionId>) => void) | undefined

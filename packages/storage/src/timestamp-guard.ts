@@ -15,8 +15,9 @@ import { maxTimestampOf } from '@stratakv/mvcc'
 //   A store makes a transaction commit above a timestamp T only if T is one of the transaction's own, or PD has
 //   issued T or a later timestamp.
 //
-// A correct client takes its own timestamps from PD. So whatever other clients send, its commit timestamp is at most the
-// next one that PD issues. Every later snapshot sees the commit, and no update that is based on one can overwrite it.
+// A correct client takes its own timestamps from PD. So whichever timestamps other clients use, its commit timestamp is at
+// most the next one that PD issues, and every later snapshot sees the commit. (A client that may write a key can still
+// commit or roll back another's lock on it at will: a store cannot enforce the lock resolution protocol.)
 //
 // Another client's timestamp could reach a transaction in four ways. Each passes through this class:
 //
@@ -28,7 +29,8 @@ import { maxTimestampOf } from '@stratakv/mvcc'
 //
 // Local commits of the embedded database run the same prewrite. Raw writes take their versions directly from PD.
 //
-// So a read in the future is served like any other, and neither delays nor changes a write. It is just not repeatable.
+// So a read in the future is served like any other, and costs the next async or one-phase commit at most the request to PD
+// that a valid read would. It is just not repeatable.
 
 export interface TimestampGuardDeps {
   readonly clock: Clock
@@ -38,7 +40,8 @@ export interface TimestampGuardDeps {
 /** `unconfirmed`: only PD could tell whether the timestamp is in the future, and it does not respond. */
 export type TimestampValidity = 'valid' | 'future' | 'unconfirmed'
 
-const requestTimeoutMs = 1000
+/** As long as the TSO client waits for a response, so that a slow PD is not taken for an unreachable one. */
+const requestTimeoutMs = 3000
 const retryIntervalMs = 200
 /** How far a request's own timestamps may be ahead of PD's time: see `checkLimit`. */
 const maxDrift = composeTimestamp(500, 0)

@@ -101,7 +101,7 @@ describe('BatchTsoProvider', () => {
     await clock.advance(200)
     expect(takeMany(provider, 10)).not.toContain(undefined)
     expect(provider.take()).toBeUndefined()
-    await expect(provider.refill()).rejects.toThrow('failed to get timestamps from PD')
+    await expect(provider.refill()).rejects.toThrow('cannot reach PD')
     isAway = false
     await provider.refill()
     expect(provider.take()).toBe(1011n)
@@ -112,7 +112,7 @@ describe('BatchTsoProvider', () => {
       { clock, placementDriver: { timestamps: () => new Promise(() => {}) } },
       options,
     )
-    const rejected = expect(provider.refill()).rejects.toThrow('failed to get timestamps from PD')
+    const rejected = expect(provider.refill()).rejects.toThrow('cannot reach PD')
     await clock.advance(1000)
     await rejected
     clock.assertIdle()

@@ -54,7 +54,7 @@ describe('a region that the store has just become leader of', () => {
 
   it('accepts no two-phase prewrite without PD, because it could be committed below a backup', async () => {
     const { storage, clock } = unsynced(() => new Promise(() => {}))
-    const twoPhase = clock.settle(prewrite(storage, 5n, { tryOnePhase: false }), 1000)
+    const twoPhase = clock.settle(prewrite(storage, 5n, { tryOnePhase: false }), 3000)
     await expect(twoPhase).rejects.toBeInstanceOf(ReadIndexNotReadyError)
   })
 

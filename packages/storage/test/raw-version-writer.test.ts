@@ -106,4 +106,22 @@ describe('raw writes in flight', () => {
     await expect(put()).rejects.toThrow(WriteOutcomeUnknownError)
     expect(storage.rawWritesInFlight.minInFlightTs(1)).toBeDefined()
   })
+
+  it('gives up the region after its raw writes have lacked PD for ten seconds', async () => {
+    const counted = countedTimestamps()
+    let isDown = false
+    const placementDriver = {
+      timestamps: (count: number) => (isDown ? Promise.reject(new Error('down')) : counted.timestamps(count)),
+    }
+    const resigned: number[] = []
+    const resignLeadership = (regionIds: ReadonlySet<number>) => void resigned.push(...regionIds)
+    const { storage, clock, at } = await rawFixture(v2, {}, { placementDriver, resignLeadership })
+    isDown = true
+    await expect(storage.raw.put({ ...at('a'), value: bytes('1') })).rejects.toThrow('cannot reach PD')
+
+    await clock.advance(9000)
+    expect(resigned).toEqual([])
+    await clock.advance(1500)
+    expect(resigned).toEqual([1])
+  })
 })

@@ -1,11 +1,4 @@
-import {
-  equalBytes,
-  MaxTimestampNotSyncedError,
-  type RegionError,
-  type Steps,
-  type Timestamp,
-  wait,
-} from '@stratakv/core'
+import { equalBytes, MaxTimestampNotSyncedError, type Steps, type Timestamp, wait } from '@stratakv/core'
 import { assert, overLimit } from '@stratakv/core/internal'
 import {
   AssertionFailedError,
@@ -29,7 +22,7 @@ import {
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import type { KeyGuard } from '../concurrency-manager.ts'
-import { retryLaterError } from '../errors.ts'
+import { PdUnreachableError, retryLaterError } from '../errors.ts'
 import type { RequestContext } from '../request.ts'
 import { lockInfoBytes, maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
@@ -306,7 +299,7 @@ class Prewriter implements TxnConcurrencyControl {
     // A duplicate request must report the timestamp that the existing locks have.
     if (!this.txn.hasDeferredLocks) return
     const maxTs = yield* wait(this.env.concurrency.timestamps.confirmMaxTs(this.minCommitTs - 1n))
-    if (maxTs === undefined) throw this.pdUnreachableError()
+    if (maxTs === undefined) throw new PdUnreachableError(this.request.context.kv.regionId)
     this.minCommitTs = maxTimestampOf(this.minCommitTs, maxTs + 1n)
     const { maxCommitTs = 0n } = this.request
     if (maxCommitTs !== 0n && this.minCommitTs > maxCommitTs) this.fallBack()
@@ -317,15 +310,9 @@ class Prewriter implements TxnConcurrencyControl {
     const boundTs = maxTimestampOf(this.txn.newerWriteTs, this.minCommitTs - 1n)
     if (boundTs < requestMinCommitTs(this.request)) return
     const validity = yield* wait(this.env.concurrency.timestamps.confirm(boundTs))
-    if (validity === 'unconfirmed') throw this.pdUnreachableError()
+    if (validity === 'unconfirmed') throw new PdUnreachableError(this.request.context.kv.regionId)
     if (validity === 'future')
       throw retryLaterError(this.request.context.kv.regionId, 'a key has a version in the future')
-  }
-
-  private pdUnreachableError(): RegionError {
-    const { regionId } = this.request.context.kv
-    this.env.onPdUnreachable?.(regionId)
-    return retryLaterError(regionId, 'the store cannot reach PD')
   }
 
   private *prewriteOne(
@@ -354,7 +341,8 @@ class Prewriter implements TxnConcurrencyControl {
     const { regionId } = this.request.context.kv
     if (concurrency.isMaxTsSynced(regionId)) return
     if (this.calculatesCommitTs()) throw new MaxTimestampNotSyncedError(regionId)
-    if (!(yield* wait(concurrency.timestamps.fetchIssued()))) throw this.pdUnreachableError()
+    if (!(yield* wait(concurrency.timestamps.fetchIssued())))
+      throw new PdUnreachableError(this.request.context.kv.regionId)
   }
 
   /** Falls back from async or one-phase commit to two-phase commit. All locks of the request are two-phase commit locks. */

@@ -6,7 +6,7 @@ import { chain, type KvContext, keyInRange, type MaybePromise, type Modify, type
 import { overLimit } from '@stratakv/core/internal'
 import { encodeKey, InvalidTxnRequestError, type MvccError, MvccKeyTooLargeError, type MvccTxn } from '@stratakv/mvcc'
 import type { CommandEnv } from '../command.ts'
-import { retryLaterError } from '../errors.ts'
+import { PdUnreachableError } from '../errors.ts'
 
 /**
  * Rejects a timestamp that PD cannot have issued. A record in the future would make every write of its key conflict, GC
@@ -15,7 +15,7 @@ import { retryLaterError } from '../errors.ts'
  */
 export function checkStoredTimestamp(timestamp: Timestamp, kv: KvContext, env: CommandEnv): MaybePromise<void> {
   return chain(env.concurrency.timestamps.checkLimit(timestamp), (result) => {
-    if (result === 'unconfirmed') throw retryLaterError(kv.regionId, 'the store cannot reach PD')
+    if (result === 'unconfirmed') throw new PdUnreachableError(kv.regionId)
     if (result === 'future')
       throw overLimit(
         'timestamp',
