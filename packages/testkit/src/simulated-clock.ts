@@ -1,5 +1,6 @@
 import type { Clock, Instant, Timer } from '@stratakv/core'
 import { assert, checkArgument, is } from '@stratakv/core/internal'
+import TinyQueue from 'tinyqueue'
 import { flushPromises } from './event-loop.ts'
 import { SimulationError } from './simulation-error.ts'
 
@@ -55,7 +56,12 @@ function timersPendingError(now: Instant, timers: readonly PendingTimer[]): Simu
 
 interface ArmedTimer extends PendingTimer {
   readonly order: number
-  readonly fire: () => void
+  /** `undefined` once the timer is cancelled. */
+  fire: (() => void) | undefined
+}
+
+function byFiringOrder(left: ArmedTimer, right: ArmedTimer): number {
+  return left.firesAt - right.firesAt || left.order - right.order
 }
 
 const simulatedClockOptionsCheck = is.options<SimulatedClockOptions>({ unixMs: is.nonNegative })
@@ -67,19 +73,26 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
   let wallOffsetMs = options.unixMs ?? Date.UTC(2023, 0, 1)
   let armedCount = 0
   let isAdvancing = false
-  // In the order in which they will fire. Tests have few timers, so a sorted array is fast enough.
-  const timers: ArmedTimer[] = []
+  // A heap, because a simulated network can have tens of thousands of messages in flight.
+  const timers = new TinyQueue<ArmedTimer>([], byFiringOrder)
+
+  function nextTimer(): ArmedTimer | undefined {
+    while (timers.length > 0 && timers.peek()!.fire === undefined) timers.pop()
+    return timers.peek()
+  }
+
+  function pendingTimers(): PendingTimer[] {
+    const pending = timers.data.filter(({ fire }) => fire !== undefined).sort(byFiringOrder)
+    return pending.map(({ armedAt, firesAt }) => ({ armedAt, firesAt }))
+  }
 
   function arm(delayMs: number, fire: () => void): Timer {
     assert(!Number.isNaN(delayMs), 'the delay must not be NaN')
     const timer: ArmedTimer = { armedAt: now, firesAt: now + Math.max(0, delayMs), order: armedCount++, fire }
-    let insertIndex = timers.length
-    while (insertIndex > 0 && timers[insertIndex - 1]!.firesAt > timer.firesAt) insertIndex--
-    timers.splice(insertIndex, 0, timer)
+    timers.push(timer)
     return {
       cancel() {
-        const index = timers.indexOf(timer)
-        if (index >= 0) timers.splice(index, 1)
+        timer.fire = undefined
       },
     }
   }
@@ -94,14 +107,14 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
     try {
       await flushPromises()
       while (shouldContinue()) {
-        const next = timers[0]
+        const next = nextTimer()
         if (next === undefined || next.firesAt > target) {
           now = Math.max(now, target)
           return
         }
-        timers.shift()
+        timers.pop()
         now = Math.max(now, next.firesAt)
-        next.fire()
+        next.fire!()
         await flushPromises()
       }
     } finally {
@@ -119,7 +132,7 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
     },
     async advanceToNext() {
       await flushPromises()
-      const next = timers[0]
+      const next = nextTimer()
       if (next === undefined) return false
       await advanceTo(next.firesAt, () => true)
       return true
@@ -135,11 +148,11 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
       const deadline = now + withinMs
       await flushPromises()
       while (!done) {
-        const next = timers[0]
+        const next = nextTimer()
         if (next === undefined || next.firesAt > deadline)
           throw new SimulationError(
             'TESTKIT_STILL_PENDING',
-            `the promise did not settle in ${now - start} simulated ms; ${timers.length} timers are armed`,
+            `the promise did not settle in ${now - start} simulated ms; ${pendingTimers().length} timers are armed`,
           )
         await advanceTo(next.firesAt, () => !done)
       }
@@ -148,9 +161,9 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
     stepWallClock(ms) {
       wallOffsetMs += ms
     },
-    pendingTimers: () => timers.map(({ armedAt, firesAt }) => ({ armedAt, firesAt })),
+    pendingTimers,
     assertIdle() {
-      if (timers.length > 0) throw timersPendingError(now, this.pendingTimers())
+      if (nextTimer() !== undefined) throw timersPendingError(now, pendingTimers())
     },
   }
 }
