@@ -3,6 +3,7 @@ package main
 
 import (
 	"context"
+	"strings"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/tikv/client-go/v2/config"
@@ -21,14 +22,15 @@ func main() {
 		Name:               "client-go-head",
 		PutsEmptyRawValues: true,
 		RunFairLocking:     runFairLocking,
+		ServeOperations:    serveOperations,
 		ConnectRaw: func(ctx context.Context, pd string, api revision.API) (*rawkv.Client, error) {
 			return rawkv.NewClientWithOpts(
-				ctx, []string{pd}, rawkv.WithSecurity(config.GetGlobalConfig().Security),
+				ctx, strings.Split(pd, ","), rawkv.WithSecurity(config.GetGlobalConfig().Security),
 				rawkv.WithAPIVersion(api.ClientVersion()), rawkv.WithKeyspace(api.Keyspace))
 		},
 		ConnectTxn: func(pd string, api revision.API) (*txnkv.Client, error) {
 			return txnkv.NewClient(
-				[]string{pd}, txnkv.WithAPIVersion(api.ClientVersion()), txnkv.WithKeyspace(api.Keyspace))
+				strings.Split(pd, ","), txnkv.WithAPIVersion(api.ClientVersion()), txnkv.WithKeyspace(api.Keyspace))
 		},
 		RawPrefix: func(client *rawkv.Client) []byte {
 			return client.GetPDClient().(*tikv.CodecPDClient).GetCodec().EncodeKey(nil)

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { regionKey, serverConfig, splitRegions } from './api-mode.ts'
 import { splitKeys, splitKeysSkippedForRust } from './api-version-suites.ts'
 import { runProgram } from './child-program.ts'
-import type { ClientProgram, Language, ProgramName } from './client-programs.ts'
+import { type Language, type ProgramName, withCertificate } from './client-programs.ts'
 import { runChecks, type Suite, withFreshNode } from './client-suites.ts'
 import { Credentials } from './credentials.ts'
 import type { StrataNode } from './strata-node.ts'
@@ -34,13 +34,6 @@ export async function readDenials({
 }: StrataNode): Promise<{ identity: string; operation: string; reason: string }[]> {
   const lines = (await readFile(join(dataDir, 'audit.log'), 'utf8')).split('\n').filter(Boolean)
   return lines.map((line) => JSON.parse(line)).filter(({ event }) => event === 'denied')
-}
-
-function withCertificate(
-  { command, args }: ClientProgram,
-  { caPath, certPath, keyPath }: ReturnType<Credentials['of']>,
-) {
-  return { command: 'env', args: [`TLS_CA=${caPath}`, `TLS_CERT=${certPath}`, `TLS_KEY=${keyPath}`, command, ...args] }
 }
 
 /**

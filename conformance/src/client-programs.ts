@@ -1,3 +1,10 @@
+import { fileURLToPath } from 'node:url'
+import { ProgramFailedError } from './child-program.ts'
+import type { Credentials } from './credentials.ts'
+import type { TestReporter } from './test-reporter.ts'
+
+const conformanceDir = fileURLToPath(new URL('..', import.meta.url))
+
 /** The test programs, named after the client that they use. */
 export type ProgramName =
   /** Our test programs, built with client-go from July 2022. */
@@ -61,4 +68,40 @@ export class ClientPrograms {
     if (!program) throw new Error(`the program ${name} was not built: add its toolchain to the suite's languages`)
     return program
   }
+}
+
+/**
+ * Builds the programs of each toolchain. A missing toolchain is reported as skipped, or as
+ * failed in CI, and does not affect the other languages.
+ */
+export async function buildPrograms(
+  reporter: TestReporter,
+  toolchains: readonly Toolchain[],
+): Promise<{ readonly programs: ClientPrograms; readonly languages: ReadonlySet<Language> }> {
+  const languages = new Set<Language>()
+  let built: BuiltPrograms = {}
+  for (const { language, installHint, find, build } of toolchains) {
+    const found = await find()
+    if ('missing' in found) {
+      reporter[process.env.CI ? 'fail' : 'skip'](language, `${found.missing}; ${installHint}`)
+      continue
+    }
+    console.log(`building the clients with ${found.version}`)
+    try {
+      built = { ...built, ...(await build(conformanceDir)) }
+      languages.add(language)
+    } catch (error) {
+      if (!(error instanceof ProgramFailedError)) throw error
+      reporter.fail(`${language}/build`, error.message.replaceAll('\n', ' | '))
+    }
+  }
+  return { programs: new ClientPrograms(built), languages }
+}
+
+/** Makes a program connect with TLS. */
+export function withCertificate(
+  { command, args }: ClientProgram,
+  { caPath, certPath, keyPath }: ReturnType<Credentials['of']>,
+) {
+  return { command: 'env', args: [`TLS_CA=${caPath}`, `TLS_CERT=${certPath}`, `TLS_KEY=${keyPath}`, command, ...args] }
 }

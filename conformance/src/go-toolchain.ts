@@ -47,6 +47,15 @@ export const goToolchain: Toolchain = {
   },
 }
 
+/** Builds only the programs on the latest client-go. */
+export const goHeadToolchain: Toolchain = {
+  ...goToolchain,
+  async build(conformanceDir) {
+    const command = await buildGo(join(conformanceDir, 'go-head'), '.', join(conformanceDir, '.bin', 'clients-head'))
+    return { clientsHead: { command, args: [] } }
+  },
+}
+
 /** Builds etcd's programs, which only the etcd suites need. */
 export const etcdToolchain: Toolchain = {
   language: 'etcd',

@@ -101,9 +101,9 @@ export class MachineCluster implements ClusterUnderTest {
     })
   }
 
-  /** The machine with the PD leader. All machines must be running. */
-  async pdLeaderMachine(): Promise<Machine> {
-    const leader = (await this.request('leader')) as { readonly client_urls: readonly string[] } | null
+  /** The machine with the PD leader, according to the PD member of `asked`. */
+  async pdLeaderMachine(asked?: Machine): Promise<Machine> {
+    const leader = (await this.request('leader', asked)) as { readonly client_urls: readonly string[] } | null
     const found = this.machines.find(
       ({ pdAddress }) => leader?.client_urls[0] === `${this.credentials ? 'https' : 'http'}://${pdAddress}`,
     )

@@ -1,10 +1,8 @@
-import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { systemClock } from '@stratakv/core'
 import { accessSuites } from './access-suites.ts'
 import { apiVersionSuites } from './api-version-suites.ts'
-import { ProgramFailedError } from './child-program.ts'
-import { type BuiltPrograms, ClientPrograms, type Language, type Toolchain } from './client-programs.ts'
+import { buildPrograms, type Toolchain } from './client-programs.ts'
 import { clientSuites, type Suite } from './client-suites.ts'
 import { etcdClientSuite } from './etcd/clients.ts'
 import { etcdDifferentialSuite } from './etcd/differential.ts'
@@ -48,7 +46,6 @@ const suites: readonly Suite[] = [
   etcdDifferentialSuite,
 ]
 
-const conformanceDir = fileURLToPath(new URL('..', import.meta.url))
 const toolchains: readonly Toolchain[] = [
   goToolchain,
   rustToolchain,
@@ -100,7 +97,8 @@ async function main(args: string[]): Promise<number> {
   const selected = suites.filter(({ name, fastSkipReason }) =>
     only.length === 0 ? !(values.fast && fastSkipReason !== undefined) : only.includes(name),
   )
-  const built = await buildPrograms(reporter, new Set(selected.flatMap(({ languages }) => languages)))
+  const needed = toolchains.filter(({ language }) => selected.some(({ languages }) => languages.includes(language)))
+  const built = await buildPrograms(reporter, needed)
   const runnable = selected.filter(({ languages }) => languages.every((language) => built.languages.has(language)))
   const runWorker = async (): Promise<void> => {
     for (let suite = runnable.shift(); suite !== undefined; suite = runnable.shift()) {
@@ -134,34 +132,6 @@ function validateArguments(
   if (fastAndLong) return '--fast and --long are mutually exclusive'
   if (seed !== undefined && !(Number.isSafeInteger(seed) && seed >= 0)) return '--seed must be a non-negative integer'
   return undefined
-}
-
-/**
- * Builds the programs of each language that a selected suite needs. A missing toolchain is reported as skipped, or as
- * failed in CI, and does not affect the other languages.
- */
-async function buildPrograms(
-  reporter: TestReporter,
-  needed: ReadonlySet<Language>,
-): Promise<{ readonly programs: ClientPrograms; readonly languages: ReadonlySet<Language> }> {
-  const languages = new Set<Language>()
-  let built: BuiltPrograms = {}
-  for (const { language, installHint, find, build } of toolchains.filter(({ language }) => needed.has(language))) {
-    const found = await find()
-    if ('missing' in found) {
-      reporter[process.env.CI ? 'fail' : 'skip'](language, `${found.missing}; ${installHint}`)
-      continue
-    }
-    console.log(`building the clients with ${found.version}`)
-    try {
-      built = { ...built, ...(await build(conformanceDir)) }
-      languages.add(language)
-    } catch (error) {
-      if (!(error instanceof ProgramFailedError)) throw error
-      reporter.fail(`${language}/build`, error.message.replaceAll('\n', ' | '))
-    }
-  }
-  return { programs: new ClientPrograms(built), languages }
 }
 
 process.exitCode = await main(process.argv.slice(2)).catch((error: unknown) => {

@@ -2,6 +2,7 @@
 package command
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"os"
@@ -37,6 +38,7 @@ const usage = `usage: PROGRAM COMMAND --pd HOST:PORT [flags]
   verify           scan go-ycsb's table: count and contents
   journal-write    write until SIGTERM, and keep a journal of what was acknowledged
   journal-check    find every acknowledged write
+  operations       run the requests of a chaos run from standard input
 TLS_CA, TLS_CERT and TLS_KEY in the environment turn on TLS.`
 
 // Main runs the command in os.Args and exits.
@@ -116,10 +118,27 @@ func Main(rev revision.Revision) {
 		orExit(journal.Write(*pd, *mode, *journalPath, *callers))
 	case "journal-check":
 		os.Exit(journal.Check(*pd, *mode, *journalPath))
+	case "operations":
+		orExit(serveOperations(*pd, api, rev))
 	default:
 		fmt.Fprintf(os.Stderr, "unknown command %q\n%s\n", os.Args[1], usage)
 		os.Exit(2)
 	}
+}
+
+func serveOperations(pd string, api revision.API, rev revision.Revision) error {
+	if rev.ServeOperations == nil {
+		return fmt.Errorf("%s cannot take part in a chaos run", rev.Name)
+	}
+	raw, err := rev.ConnectRaw(context.Background(), pd, api)
+	if err != nil {
+		return err
+	}
+	txn, err := rev.ConnectTxn(pd, api)
+	if err != nil {
+		return err
+	}
+	return rev.ServeOperations(raw, txn)
 }
 
 func orExit(err error) {

@@ -47,4 +47,6 @@ type Revision struct {
 	SetLocked func(request *kvrpcpb.PrewriteRequest)
 	// RunFairLocking runs the checks of fair locking. It is nil if this revision has no fair locking.
 	RunFairLocking func(runner *check.Runner, client *txnkv.Client)
+	// ServeOperations runs the requests of a chaos run. It is nil if this revision has no transactions in API V2.
+	ServeOperations func(raw *rawkv.Client, txn *txnkv.Client) error
 }

@@ -5,6 +5,7 @@ mod check;
 mod dead_clients;
 mod journal;
 mod opendal_objects;
+mod operations;
 mod pessimistic;
 mod probe;
 mod raw_api;
@@ -25,6 +26,7 @@ const USAGE: &str =
   txn            optimistic transactions, what dead clients leave behind, a bank
   probe          read and write one key, and print what was allowed
   opendal        objects through the TiKV service of Apache OpenDAL
+  operations     run the requests of a chaos run from standard input
   journal-write  write until SIGTERM, and keep a journal of what was acknowledged";
 
 /// Client configuration with a message size limit that fits the largest test values, and a timeout that suits a busy
@@ -82,6 +84,7 @@ async fn main() -> ExitCode {
         "txn" => txn_api::run(&arguments.pd, arguments.keyspace.as_deref()).await,
         "probe" => probe::run(&arguments.pd, &arguments.mode, arguments.keyspace.as_deref()).await,
         "opendal" => opendal_objects::run(&arguments.pd).await,
+        "operations" => operations::serve(&arguments.pd, arguments.keyspace.as_deref()).await,
         "journal-write" => match journal::write(&arguments.pd, &arguments.mode, &arguments.journal).await {
             Ok(()) => ExitCode::SUCCESS,
             Err(reason) => {

@@ -9,7 +9,11 @@ use crate::config_in;
 const KEY: &str = "probe";
 
 pub async fn run(pd: &str, mode: &str, keyspace: Option<&str>) -> ExitCode {
-    if mode == "raw" { raw(pd, keyspace).await } else { txn(pd, keyspace).await };
+    if mode == "raw" {
+        raw(pd, keyspace).await
+    } else {
+        txn(pd, keyspace).await
+    };
     ExitCode::SUCCESS
 }
 

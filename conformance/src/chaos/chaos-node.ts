@@ -6,7 +6,7 @@ import { type Clock, sleep } from '@stratakv/core'
 import { ProgramFailedError } from '../child-program.ts'
 import type { Machine } from '../machine-cluster.ts'
 import { poll } from '../poll.ts'
-import { LinkProxy } from './link-proxy.ts'
+import { blockLinks, LinkProxy, type LinkState } from './link-proxy.ts'
 
 export interface ChaosNodeDeps {
   readonly directory: string
@@ -24,10 +24,18 @@ export class ChaosNode {
    * For each other node, the proxies that carry this node's connections to it: one per store and one for its PD.
    */
   readonly outboundProxies = new Map<ChaosNode, LinkProxy[]>()
+  /** The proxies that carry the connections of this node's store processes to all PD members, before the others do. */
+  readonly #storeToPdProxies: LinkProxy[] = []
   /** The value of `--stores` at the next start. */
   storeCount: number
   readonly #clock: Clock
-  readonly #env = { CHAOS_CLOCK_OFFSET_MS: '0', CHAOS_CLOCK_FILE: '', CHAOS_ROUTES: '{}', CHAOS_SYNC_FILE: '' }
+  readonly #env = {
+    CHAOS_CLOCK_OFFSET_MS: '0',
+    CHAOS_CLOCK_FILE: '',
+    CHAOS_ROUTES: '{}',
+    CHAOS_STORE_ROUTES: '{}',
+    CHAOS_SYNC_FILE: '',
+  }
   /** The pid of each store process, by the store's name. Empty if the machine is a single process. */
   readonly #storePids = new Map<string, number>()
   #storeStartCount = 0
@@ -84,6 +92,22 @@ export class ChaosNode {
       }
     }
     this.#env.CHAOS_ROUTES = JSON.stringify(routes)
+    for (const { machine } of nodes) {
+      const port = Number(machine.pdAddress.split(':')[1])
+      const proxy = new LinkProxy(routes[port] ?? port)
+      this.#storeToPdProxies.push(proxy)
+      routes[port] = await proxy.listen()
+    }
+    this.#env.CHAOS_STORE_ROUTES = JSON.stringify(routes)
+  }
+
+  /**
+   * Cuts the store processes off from all PD members for `durationMs`. Clients and other stores still reach both.
+   *
+   * @returns whether traffic was blocked
+   */
+  cutStoresOffFromPd(state: LinkState, durationMs: number): Promise<boolean> {
+    return blockLinks(this.#storeToPdProxies, state, this.#clock, durationMs)
   }
 
   /**
@@ -168,10 +192,10 @@ export class ChaosNode {
     })
   }
 
-  /** Signals all processes of the machine. */
-  signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
-    this.machine.process.program?.signal(signal)
-    for (const pid of this.#storePids.values()) process.kill(pid, signal)
+  /** Signals all processes of the machine, or only those that run `part`. */
+  signal(signal: 'SIGSTOP' | 'SIGCONT', part?: 'pd' | 'stores'): void {
+    if (part !== 'stores' || this.#storePids.size === 0) this.machine.process.program?.signal(signal)
+    if (part !== 'pd') for (const pid of this.#storePids.values()) process.kill(pid, signal)
   }
 
   /**

@@ -60,17 +60,20 @@ export async function findRegisterAnomalies(
 export function* findTxnAnomalies(txns: readonly RecordedTxn[], lists: FinalState['lists']): Iterable<string> {
   const txnGroups = groupBy(txns, ({ reads, appends }) => generationOf([...reads.keys(), ...appends.keys()][0] ?? ''))
   const listGroups = groupBy(lists, ([key]) => generationOf(key))
+  const clients = new Map(txns.map(({ id, client }) => [id, client]))
+  const describe = (id: number) => (clients.get(id) === undefined ? id : `${id} (${clients.get(id)})`)
   for (const generation of new Set([...txnGroups.keys(), ...listGroups.keys()])) {
     const history = { txns: txnGroups.get(generation) ?? [], finalLists: new Map(listGroups.get(generation)) }
     for (const { type, key, txns: ids, detail } of snapshotIsolationAnomalies(history)) {
-      yield `${type} on ${key ?? 'several keys'}, transactions ${ids.join(', ')}: ${detail}`
+      yield `${type} on ${key ?? 'several keys'}, transactions ${ids.map(describe).join(', ')}: ${detail}`
     }
   }
   for (const { id, startTs, minStartTs } of txns) {
     if (startTs < minStartTs)
       yield `transaction ${id} began after a commit at ${minStartTs} but got the lower start_ts ${startTs}`
   }
-  if (!txns.some(({ commitTs }) => commitTs !== undefined)) yield 'no progress: no transaction committed'
+  if (!txns.some(({ outcome, appends }) => outcome === 'committed' && appends.size > 0))
+    yield 'no progress: no transaction committed'
 }
 
 /**
@@ -98,7 +101,7 @@ export function* findChangeAnomalies(history: ChaosHistory, final: FinalState): 
       .map(({ written }) => written),
   )
   const changes = history.batches
-    .flatMap((batch) => batch.changes)
+    .flatMap((batch) => batch.changes.map((change) => ({ ...change, value: change.value.trimEnd() })))
     .filter(({ value, timestamp }) => timestamp <= final.timestamp && !lateWrites.has(value))
   if (changes.length === 0) yield 'no progress: no change was delivered'
   const delivered = groupBy(changes, ({ key }) => key)

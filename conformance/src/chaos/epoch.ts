@@ -5,6 +5,7 @@ import type { ChannelSecurityOptions, Clock, SeededRandom, Timestamp } from '@st
 import { poll, withTimeout } from '../poll.ts'
 import { TimestampChecker } from '../timestamp-checker.ts'
 import { findDifferences } from './checkers.ts'
+import type { ClientWorkload } from './client-workload.ts'
 import type { FinalState, State } from './history.ts'
 import { Workloads } from './workloads.ts'
 
@@ -24,6 +25,8 @@ export interface EpochDeps {
   readonly random: SeededRandom
   readonly log: (line: string) => void
   readonly fail: (error: unknown) => void
+  /** Creates the workloads of other clients than `@stratakv/client`. */
+  readonly createClients?: (workloads: Workloads, epochNumber: number) => ClientWorkload[]
 }
 
 type ClientTarget = Pick<EpochDeps, 'pd' | 'security' | 'clock'>
@@ -56,15 +59,18 @@ export class Epoch {
   readonly workloads: Workloads
   /** The data with which the epoch began. */
   readonly base: State
+  clientWorkloads: readonly ClientWorkload[] = []
   longestRecoveryMs = 0
   timestampChecker: TimestampChecker | undefined
   finalState: FinalState | undefined
   readonly #deps: EpochDeps
+  readonly #number: number
   readonly #clients: TikvClient[] = []
   #isClosed = false
 
   constructor(deps: EpochDeps, number: number, base: State) {
     this.#deps = deps
+    this.#number = number
     this.base = base
     this.workloads = new Workloads(deps.clock, deps.random.fork(`epoch ${number}`), number * generationsPerEpoch)
   }
@@ -74,17 +80,20 @@ export class Epoch {
     this.#clients.push(...(await Promise.all(Array.from({ length: 1 + clientCount }, () => connectClient(this.#deps)))))
     this.workloads.recordChanges(this.#clients[0]!).catch((error) => this.#isClosed || fail(error))
     await this.#waitForStream(0n)
-    this.workloads.start(this.#clients.slice(1))
+    this.clientWorkloads = this.#deps.createClients?.(this.workloads, this.#number) ?? []
+    await Promise.all(this.clientWorkloads.map((workload) => workload.start()))
+    this.workloads.start(this.#clients.slice(1), this.clientWorkloads.length > 0)
     this.timestampChecker = new TimestampChecker(pd, clock, 100, security)
   }
 
-  /** Resolves when every key slot has taken a new write, and the change stream has advanced. */
+  /** Resolves when every key slot has taken a new write, every client has made one, and the change stream has advanced. */
   async waitForRecovery(): Promise<void> {
     const { clock, log } = this.#deps
     const [since, { lastCommitTs }] = [clock.now(), this.workloads]
     await poll(clock, maxRecoveryMs, 'the cluster did not recover', () => {
       this.workloads.assertWritten(since)
       this.workloads.assertDelivered(lastCommitTs)
+      for (const workload of this.clientWorkloads) workload.assertWritten(since)
     })
     this.longestRecoveryMs = Math.max(this.longestRecoveryMs, clock.now() - since)
     log(`recovered after ${Math.round(clock.now() - since)} ms`)
@@ -103,7 +112,12 @@ export class Epoch {
   async finish(): Promise<FinalState> {
     const { clock } = this.#deps
     const stopped = Promise.all([this.workloads.stop(), this.timestampChecker!.stop()])
-    await withTimeout(clock, maxRecoveryMs, 'calls did not return', stopped)
+    await Promise.all([
+      withTimeout(clock, maxRecoveryMs, 'calls did not return', stopped),
+      ...this.clientWorkloads.map((workload) =>
+        withTimeout(clock, maxRecoveryMs, `calls of the ${workload.name} client did not return`, workload.finish()),
+      ),
+    ])
     const read = this.workloads.readFinalState(this.#clients[0]!, this.base)
     this.finalState = await withTimeout(clock, maxRecoveryMs, 'the final scan did not end', read)
     await this.#waitForStream(this.finalState.timestamp)

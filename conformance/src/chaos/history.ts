@@ -21,6 +21,8 @@ export interface RegisterOperation {
 }
 
 export interface RecordedTxn extends HistoryTxn {
+  /** The client and its commit mode, unless it is `@stratakv/client`. */
+  readonly client?: string
   /** The highest commit timestamp that was acknowledged before this transaction began; 0 for stale reads. */
   readonly minStartTs: Timestamp
 }
@@ -62,12 +64,23 @@ export interface FinalState {
 export const slotCount = 6
 
 /**
+ * Number of sets of lists that the client programs use at a time. A lane is the index of one of these sets. With one
+ * set, their many writers would do nothing but conflict.
+ */
+export const laneCount = 12
+
+/**
  * Returns the key of a slot in a generation. Workloads regularly switch to a new generation of keys, and no operation
  * spans two generations, so each generation can be checked separately and checking takes linear time. The slot precedes
  * the generation in the key, which spreads a generation over several regions.
  */
-export function keyOf(mode: 'raw' | 'txn', slot: number, generation: number): string {
-  return `${mode}${slot}/${generation}`
+export function keyOf(mode: 'raw' | 'txn', slot: number, generation: number, lane?: number): string {
+  return `${mode}${slot}/${generation}${lane === undefined ? '' : `.${lane}`}`
+}
+
+/** A list may be padded with spaces. */
+export function parseList(text: string): number[] {
+  return text === '' ? [] : text.split(',').map(Number)
 }
 
 export function generationOf(key: string): string {

@@ -1,7 +1,7 @@
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { randomBelow, seededRandom, systemClock, systemRandom } from '@stratakv/core'
-import { serverConfig } from '../api-mode.ts'
+import { createKeyspace, serverConfig } from '../api-mode.ts'
 import { buildDiskFault } from '../c-toolchain.ts'
 import { fastElectionConfig } from '../cluster-load.ts'
 import { findGo } from '../go-toolchain.ts'
@@ -18,9 +18,11 @@ import {
   findRollbackAnomalies,
   findTxnAnomalies,
 } from './checkers.ts'
-import { Epoch, maxRecoveryMs, readState } from './epoch.ts'
+import { buildClients, clientNames } from './clients.ts'
+import { Epoch, type EpochDeps, maxRecoveryMs, readState } from './epoch.ts'
 import { writeRecords } from './history.ts'
-import { Nemesis } from './nemesis.ts'
+import { kvKeyspace } from './kv-workload.ts'
+import { Nemesis, nemesisKinds } from './nemesis.ts'
 import { Operator } from './operator.ts'
 import { Standby } from './standby.ts'
 
@@ -44,19 +46,27 @@ const {
   stores,
   sqlite,
   'access-control': hasAccessControl,
-} = readIntegerOptions('chaos', {
-  seconds: { default: 60 },
-  seed: { default: randomBelow(systemRandom(), 2 ** 31) },
-  stores: { default: 2, min: 1, max: 8 },
-  sqlite: { default: 0, max: 1 },
-  'access-control': { default: 0, max: 1 },
-})
+  clients = clientNames,
+  faults,
+} = readIntegerOptions(
+  'chaos',
+  {
+    seconds: { default: 60 },
+    seed: { default: randomBelow(systemRandom(), 2 ** 31) },
+    stores: { default: 2, min: 1, max: 8 },
+    sqlite: { default: 0, max: 1 },
+    'access-control': { default: 0, max: 1 },
+  },
+  { clients: clientNames, faults: nemesisKinds },
+)
 const go = await findGo()
 if ('missing' in go) {
   console.error(`${go.missing}: install Go 1.26, which the linearizability checker needs`)
   process.exit(2)
 }
 const porcupine = await buildPorcupine()
+const reporter = new TestReporter(console.log)
+const createClients = await buildClients(clients, reporter)
 const clock = systemClock()
 const random = seededRandom(seed)
 const cluster = await MachineCluster.create(
@@ -74,22 +84,24 @@ const failure = new Promise<never>((_, reject) => {
 })
 // An uncaught exception in the client library is also an anomaly. Catch it so that the history is still saved.
 process.on('uncaughtException', (error) => fail(error.stack ?? error))
-const reporter = new TestReporter(console.log)
 const faultySync = buildDiskFault('faulty-sync', directory)
 if ('missing' in faultySync) reporter.skip('slow, hung and failing syncs', faultySync.missing)
 const syncLibrary = 'path' in faultySync ? faultySync.path : undefined
 const nodes = cluster.machines.map((machine) => new ChaosNode(machine, { directory, clock, fail, syncLibrary }))
 const pd = cluster.machines.map(({ pdAddress }) => pdAddress)
-const epochDeps = { pd, security: credentials?.of('app'), clock, random, log, fail }
+const clientsDeps = { pd, security: credentials?.of('app'), directory, clock, random, log, fail }
+const epochDeps: EpochDeps = { ...clientsDeps, createClients: (...args) => createClients(clientsDeps, ...args) }
 let epoch = new Epoch(epochDeps, 0, new Map())
 const deps = { cluster, nodes, clock, log, epoch: () => epoch }
 const operator = new Operator(deps)
-const nemesis = new Nemesis({ ...deps, random, operator, hasSyncFaults: syncLibrary !== undefined })
+const nemesis = new Nemesis({ ...deps, random, operator, hasSyncFaults: syncLibrary !== undefined, kinds: faults })
 let backups: Backups | undefined
 let longestRecoveryMs = 0
 let rollbackCount = 0
 /** The results of each check, summed over the epochs. */
 const checks = new Map<string, { readonly counts: Record<string, number>; readonly anomalies: string[] }>()
+/** For the check of each client, the modes in which it must have committed. */
+const requiredCounts = new Map<string, readonly string[]>()
 const checkedEpochs = new Set<Epoch>()
 
 try {
@@ -115,12 +127,21 @@ async function run(): Promise<void> {
   await credentials?.grant(pd, 'admin', 'admin')
   await credentials?.grant(pd, 'backup', 'backup')
   await credentials?.grant(pd, 'app', 'write', 'DEFAULT')
-  const clusterFlags = ['--pd', pd.join(), ...(credentials?.flags('backup') ?? [])]
-  const standby = await Standby.start(directory, clock, fail)
-  backups = new Backups({ ...deps, directory, clusterFlags, operator, standby })
+  await (credentials?.grant(pd, 'app', 'write', kvKeyspace) ?? createKeyspace(cluster.pdAddress, kvKeyspace))
   await epoch.start()
   await operator.waitForReplication()
   await epoch.waitForRecovery()
+  if (faults === undefined) return runEpochs()
+  await nemesis.run(seconds * 1000, { backups: undefined, mustCoverAll: true })
+  await epoch.waitForRecovery()
+  await epoch.finish()
+}
+
+/** Runs all faults and operator actions, with backups, and with rollbacks of the whole cluster in between. */
+async function runEpochs(): Promise<void> {
+  const clusterFlags = ['--pd', pd.join(), ...(credentials?.flags('backup') ?? [])]
+  const standby = await Standby.start(directory, clock, fail)
+  backups = new Backups({ ...deps, directory, clusterFlags, operator, standby })
   const epochCount = Math.max(2, Math.round(seconds / epochSeconds))
   for (let number = 1; ; number++) {
     const isLast = number === epochCount
@@ -159,13 +180,14 @@ async function rollBack(number: number, backups: Backups): Promise<void> {
 }
 
 async function checkHistory(): Promise<void> {
-  const { workloads, finalState, timestampChecker } = epoch
+  const { workloads, clientWorkloads, finalState, timestampChecker } = epoch
   if (checkedEpochs.has(epoch)) return
   checkedEpochs.add(epoch)
   longestRecoveryMs = Math.max(longestRecoveryMs, epoch.longestRecoveryMs)
   // Stop the workloads first: a CAS in flight is not in the history yet, although other clients may have read its
   // value.
-  await withTimeout(clock, maxRecoveryMs, 'calls did not return', workloads.stop()).catch((error) =>
+  const stopped = Promise.all([workloads.stop(), ...clientWorkloads.map((workload) => workload.close())])
+  await withTimeout(clock, maxRecoveryMs, 'calls did not return', stopped).catch((error) =>
     reporter.fail('workloads', String(error)),
   )
   const { history } = workloads
@@ -176,6 +198,10 @@ async function checkHistory(): Promise<void> {
   record('registers', countOutcomes(registers), await findRegisterAnomalies(porcupine, directory, registers))
   const inconclusive = ['inconclusive: the final state was not read']
   record('transactions', countOutcomes(txns), finalState ? findTxnAnomalies(txns, finalState.lists) : inconclusive)
+  for (const { name, counts, modes, anomalies } of clientWorkloads) {
+    record(`client ${name}`, counts, anomalies)
+    requiredCounts.set(`client ${name}`, modes)
+  }
   const delivered = batches.reduce((sum, { changes }) => sum + changes.length, 0)
   record('changes', { delivered }, finalState ? findChangeAnomalies(history, finalState) : inconclusive)
 }
@@ -194,6 +220,7 @@ function report(): void {
   // A run that has failed has ended early.
   const isComplete = reporter.exitCode === 0
   const withMissing = (name: string, counts: Readonly<Record<string, number>>) => {
+    if (Object.keys(counts).length === 0) return
     const missing = Object.keys(counts).filter((kind) => isComplete && counts[kind] === 0)
     record(
       name,
@@ -202,7 +229,15 @@ function report(): void {
     )
   }
   withMissing('faults', nemesis.faultCounts)
-  withMissing('operator', { ...nemesis.actionCounts, ...backups?.counts, rollback: rollbackCount })
+  withMissing('operator', { ...nemesis.actionCounts, ...(backups && { ...backups.counts, rollback: rollbackCount }) })
+  for (const [name, modes] of requiredCounts) {
+    const unused = modes.filter((mode) => isComplete && checks.get(name)!.counts[mode] === 0)
+    record(
+      name,
+      {},
+      unused.map((mode) => `no progress: no write in the mode ${mode} succeeded`),
+    )
+  }
   for (const [name, { counts, anomalies }] of checks) {
     const text = Object.entries(counts)
       .map(([kind, count]) => `${count} ${kind}`)

@@ -7,15 +7,40 @@ import { pick } from '../pick.ts'
 import { poll } from '../poll.ts'
 import type { Backups } from './backups.ts'
 import type { ChaosNode } from './chaos-node.ts'
+import { Elections } from './elections.ts'
 import type { Epoch } from './epoch.ts'
+import { readAheadOfPd } from './future-reader.ts'
 import { keyOf, slotCount } from './history.ts'
+import { blockLinks } from './link-proxy.ts'
 import { type Operator, type OperatorAction, operatorActions } from './operator.ts'
 
 const syncFaults = ['slow-sync', 'hung-sync', 'failed-sync'] as const
-const outageKinds = ['kill', 'kill-all', 'kill-store', 'pause', 'partition', ...syncFaults] as const
+const electionFaults = ['resign-pd-leader', 'pause-pd-leader', 'pause-region-leaders'] as const
+const outageKinds = [
+  'kill',
+  'kill-all',
+  'kill-store',
+  'pause',
+  'partition',
+  'cut-off-from-pd',
+  ...electionFaults,
+  ...syncFaults,
+] as const
 type OutageKind = (typeof outageKinds)[number]
-const faultKinds = [...outageKinds, 'clock-jump', 'split', 'merge', 'move'] as const
-type Kind = (typeof faultKinds)[number] | OperatorAction
+/** By how much reads are ahead of PD, in milliseconds. */
+const futureReads = { 'read-ahead': [20, 100, 100, 400], 'read-far-ahead': [2000, 60_000, 86_400_000] } as const
+const futureReadKinds = ['read-ahead', 'read-far-ahead'] as const
+/** All faults and operator actions. */
+export const nemesisKinds = [
+  ...outageKinds,
+  ...futureReadKinds,
+  'clock-jump',
+  'split',
+  'merge',
+  'move',
+  ...operatorActions,
+] as const
+type Kind = (typeof nemesisKinds)[number]
 
 /** Maximum time by which a run is extended so that every kind of fault and action occurs at least once. */
 const maxOvertimeMs = 600_000
@@ -32,10 +57,12 @@ export interface NemesisDeps {
   readonly log: (line: string) => void
   readonly epoch: () => Epoch
   readonly hasSyncFaults: boolean
+  /** The faults and actions to use. Default: all that the cluster allows. */
+  readonly kinds?: readonly Kind[] | undefined
 }
 
 /**
- * Runs concurrent loops: outages and operator actions, clock jumps, region splits and merges, replica moves, and
+ * Runs concurrent loops: outages and operator actions, clock jumps, reads ahead of PD, region splits and merges, replica moves, and
  * backups.
  */
 export class Nemesis {
@@ -52,9 +79,10 @@ export class Nemesis {
       ...(deps.hasSyncFaults ? [] : syncFaults),
       ...(deps.cluster.machines[0]!.storeAddresses.length > 1
         ? []
-        : (['kill-store', 'move', 'change-stores'] as const)),
+        : (['kill-store', 'cut-off-from-pd', 'move', 'change-stores'] as const)),
     ]
-    const kinds = [...faultKinds, ...operatorActions].filter((kind) => !impossible.includes(kind))
+    const kinds = deps.kinds ?? nemesisKinds.filter((kind) => !impossible.includes(kind))
+    for (const kind of kinds) assert(!impossible.includes(kind), `this cluster cannot have the fault ${kind}`)
     this.#counts = new Map(kinds.map((kind) => [kind, 0]))
   }
 
@@ -70,12 +98,16 @@ export class Nemesis {
    * Injects faults for `durationMs`. All faults are healed when it resolves.
    * @param options.mustCoverAll continues until every kind of fault and action has taken effect
    */
-  async run(durationMs: number, options: { readonly backups: Backups; readonly mustCoverAll: boolean }): Promise<void> {
+  async run(
+    durationMs: number,
+    options: { readonly backups: Backups | undefined; readonly mustCoverAll: boolean },
+  ): Promise<void> {
     const { clock } = this.#deps
     const { backups, mustCoverAll } = options
     const deadline = clock.now() + durationMs
     const runNumber = this.#runCount++
-    const isIncomplete = () => mustCoverAll && [...this.#counts.values(), ...Object.values(backups.counts)].includes(0)
+    const isIncomplete = () =>
+      mustCoverAll && [...this.#counts.values(), ...Object.values(backups?.counts ?? {})].includes(0)
     const isDue = () => clock.now() < deadline + (isIncomplete() ? maxOvertimeMs : 0)
     const repeat = async (name: string, step: (random: Random) => Promise<void>) => {
       const random = this.#deps.random.fork(`${name} ${runNumber}`)
@@ -84,12 +116,14 @@ export class Nemesis {
         await step(random)
       } while (isDue())
     }
+    const has = (...kinds: Kind[]) => kinds.some((kind) => this.#counts.has(kind))
     await Promise.all([
-      repeat('outages', (random) => this.#injectOutage(random)),
-      repeat('clocks', (random) => this.#jumpClock(random)),
-      repeat('regions', (random) => this.#changeRegion(random)),
-      repeat('backups', (random) => backups.step(random)),
-      this.#counts.has('move') && repeat('moves', (random) => this.#movePeer(random)),
+      has(...outageKinds, ...operatorActions) && repeat('outages', (random) => this.#injectOutage(random)),
+      has('clock-jump') && repeat('clocks', (random) => this.#jumpClock(random)),
+      has(...futureReadKinds) && repeat('future reads', (random) => this.#readAhead(random)),
+      has('split', 'merge') && repeat('regions', (random) => this.#changeRegion(random)),
+      backups && repeat('backups', (random) => backups.step(random)),
+      has('move') && repeat('moves', (random) => this.#movePeer(random)),
     ])
   }
 
@@ -112,23 +146,37 @@ export class Nemesis {
 
   async #injectOutage(random: Random): Promise<void> {
     const { nodes, operator, epoch } = this.#deps
+    const elections = new Elections(this.#deps)
     const kind = this.#draw(random)
     const node = pick(random, nodes)
     const durationMs = 500 + randomBelow(random, 6000)
+    const isGlobal =
+      ['kill-all', 'copy-cluster'].includes(kind) || (kind === 'cut-off-from-pd' && randomBelow(random, 2) === 0)
+    const targets = isGlobal ? nodes : [node]
     const outages = {
       kill: () => node.kill(durationMs),
       'kill-all': async () => (await Promise.all(nodes.map((target) => target.kill(durationMs / 4)))).every(Boolean),
       'kill-store': () => node.killStore(randomBelow(random, node.storeCount), maxStoreRestartMs),
       pause: () => node.pause(durationMs),
+      'cut-off-from-pd': async () => {
+        const state = pick(random, ['stall', 'reset'] as const)
+        const cutOff = targets.map((target) => target.cutStoresOffFromPd(state, 2000 + durationMs))
+        return (await Promise.all(cutOff)).every(Boolean)
+      },
+      'resign-pd-leader': () => elections.resignPdLeader(),
+      'pause-pd-leader': () => elections.pausePdLeader(durationMs),
+      'pause-region-leaders': () => elections.pauseRegionLeaders(node, durationMs),
       'slow-sync': () => node.disturbSyncs({ delayMs: 50 + randomBelow(random, 500) }, 2000 + durationMs),
       'hung-sync': () => node.disturbSyncs({ delayMs: 60_000 }, 5000 + durationMs),
       'failed-sync': () => node.disturbSyncs('fail', durationMs),
     }
-    const isPartitioned = kind === 'partition' || randomBelow(random, 4) === 0
+    const isPartitioned = kind === 'partition' || (this.#counts.has('partition') && randomBelow(random, 4) === 0)
     await Promise.all([
       kind !== 'partition' &&
-        this.#inject(kind, kind === 'kill-all' || kind === 'copy-cluster' ? 'machines' : node.name, () =>
-          isAction(kind) ? operator.run(kind, node, random) : outages[kind](),
+        this.#inject(
+          kind,
+          kind.endsWith('pd-leader') ? 'of the cluster' : targets.map(({ name }) => name).join(', '),
+          () => (isAction(kind) ? operator.run(kind, node, random) : outages[kind]()),
         ),
       isPartitioned && this.#partition(random),
     ])
@@ -144,15 +192,26 @@ export class Nemesis {
     const state = pick(random, ['stall', 'reset'] as const)
     const durationMs = 2000 + randomBelow(random, 6000)
     const proxies = pairs.flatMap(([from, to]) => from.outboundProxies.get(to)!)
-    const blockedCount = () => proxies.reduce((sum, proxy) => sum + proxy.blockedCount, 0)
     const detail = `(${state}) ${pairs.map(([from, to]) => `${from.name} -> ${to.name}`).join(', ')}`
-    return this.#inject('partition', detail, async () => {
-      const before = blockedCount()
-      for (const proxy of proxies) proxy.setState(state)
-      await sleep(this.#deps.clock, durationMs)
-      for (const proxy of proxies) proxy.setState('open')
-      return blockedCount() > before
-    })
+    return this.#inject('partition', detail, () => blockLinks(proxies, state, this.#deps.clock, durationMs))
+  }
+
+  async #readAhead(random: Random): Promise<void> {
+    const { cluster, clock } = this.#deps
+    const kind = pick(
+      random,
+      futureReadKinds.filter((each) => this.#counts.has(each)),
+    )
+    const aheadMs = pick<number>(random, futureReads[kind])
+    const durationMs = 1000 + randomBelow(random, 4000)
+    const deps = {
+      pd: cluster.machines.map(({ pdAddress }) => pdAddress),
+      security: cluster.credentials?.of('app'),
+      clock,
+    }
+    await this.#inject(kind, `by ${aheadMs} ms`, () => readAheadOfPd(deps, random, aheadMs, durationMs))
+    // The cluster must also be seen without such reads.
+    await sleep(clock, durationMs)
   }
 
   #jumpClock(random: Random): Promise<void> {
@@ -220,6 +279,7 @@ export class Nemesis {
     try {
       const { left, right } = await locate()
       const isSplit = right === undefined
+      if (!this.#counts.has(isSplit ? 'split' : 'merge')) return
       const [source, target] = mergesIntoLeft ? [right, left] : [left, right]
       const operator = isSplit
         ? { name: 'split-region', region_id: left, policy: 'usekey', keys: [boundary] }

@@ -12,7 +12,8 @@ if (isMainThread) {
   const realNow = Date.now
   let offsetMs = Number(process.env.CHAOS_CLOCK_OFFSET_MS)
   Date.now = () => realNow() + offsetMs
-  if (process.argv.includes('--supervised')) {
+  const isStore = process.argv.includes('--supervised')
+  if (isStore) {
     // The standard input of a store process belongs to its supervisor.
     const readOffset = () => {
       offsetMs = Number(readFileSync(process.env.CHAOS_CLOCK_FILE!, 'utf8'))
@@ -30,7 +31,7 @@ if (isMainThread) {
     process.stdin.unref()
   }
 
-  const routes = JSON.parse(process.env.CHAOS_ROUTES!) as Record<number, number>
+  const routes = JSON.parse(process.env[isStore ? 'CHAOS_STORE_ROUTES' : 'CHAOS_ROUTES']!) as Record<number, number>
   for (const module of ['node:net', 'node:tls'].map(createRequire(import.meta.url))) {
     const { connect } = module
     module.connect = (options: TcpNetConnectOpts, ...rest: unknown[]) =>

@@ -26,6 +26,8 @@ import {
   type FinalState,
   type HistoryMark,
   keyOf,
+  laneCount,
+  parseList,
   type RecordedTxn,
   type RegisterOperation,
   type State,
@@ -35,7 +37,7 @@ import {
 const operationsPerGeneration = 1200
 const txnsPerGeneration = 120
 /** Maximum think time between a caller's operations. It keeps the workloads from saturating the CPU. */
-const maxThinkMs = { register: 100, txn: 300 }
+const maxThinkMs = { register: 100, txn: 300, lanes: 1000 }
 const timeoutMs = 20_000
 const shortTimeoutMs = 1000
 const maxBackoffMs = 3000
@@ -52,8 +54,10 @@ const expectedErrors = [
   WriteConflictError,
 ]
 
+export const isExpectedError = (error: unknown) => expectedErrors.some((errorClass) => error instanceof errorClass)
+
 const textOf = (bytes: Uint8Array | undefined) => Buffer.from(bytes ?? []).toString()
-const parseList = (bytes: Uint8Array | undefined) => (bytes === undefined ? [] : textOf(bytes).split(',').map(Number))
+const listOf = (bytes: Uint8Array | undefined) => parseList(textOf(bytes))
 
 /**
  * Runs the register and list-append workloads and a change stream consumer on the real client, and records their
@@ -93,8 +97,12 @@ export class Workloads {
     return { registerCount: registers.length, txnCount: txns.length, lastRegisterId, lastTxnId }
   }
 
-  /** Starts one caller of each workload on each client. */
-  start(clients: readonly TikvClient[]): void {
+  /**
+   * Starts one caller of each workload on each client.
+   * @param readsLanes also reads the lists of the client programs, and so resolves the async commit locks that
+   * client-rust and client-java cannot
+   */
+  start(clients: readonly TikvClient[], readsLanes = false): void {
     this.#running = Promise.all(
       clients.flatMap((client, index) => [
         this.#repeat('register', index, (random, signal) => this.#runRegisterOperation(client, index, random, signal)),
@@ -103,8 +111,38 @@ export class Workloads {
             ? this.#runSnapshotRead(client, random, signal)
             : this.#runTxn(client, random, signal),
         ),
+        readsLanes &&
+          index % 2 === 0 &&
+          this.#repeat('lanes', index, (random, signal) =>
+            this.#runSnapshotRead(client, random, signal, randomBelow(random, laneCount)),
+          ),
       ]),
     )
+  }
+
+  /** Begins a transaction in the history. Without `lane`, its keys are those that only `@stratakv/client` uses. */
+  nextTxn(lane?: number): Pick<RecordedTxn, 'id' | 'minStartTs'> & { readonly keys: readonly string[] } {
+    const id = ++this.#txnCount
+    const generation = this.#firstGeneration + Math.floor(id / txnsPerGeneration / (lane === undefined ? 1 : laneCount))
+    const keys = Array.from({ length: slotCount }, (_, slot) => keyOf('txn', slot, generation, lane))
+    return { id, keys, minStartTs: this.#lastCommitTs }
+  }
+
+  recordTxn(txn: RecordedTxn): void {
+    this.history.txns.push(txn)
+    if (txn.commitTs !== undefined && txn.commitTs > this.#lastCommitTs) this.#lastCommitTs = txn.commitTs
+  }
+
+  /** Begins a register operation in the history. A CAS must replace `expected` with `written`, which is unique. */
+  nextRegisterOperation(client: number, slot: number) {
+    const id = ++this.#operationCount
+    const key = keyOf('raw', slot, this.#firstGeneration + Math.floor(id / operationsPerGeneration))
+    const invokedUs = this.#nowUs()
+    const record = (result: Pick<RegisterOperation, 'outcome' | 'found' | 'written'>) => {
+      this.history.registers.push({ client, key, ...result, invokedUs, returnedUs: this.#nowUs() })
+      if (result.outcome !== 'unknown') this.#lastSeen.set(key, result.written ?? result.found)
+    }
+    return { key, expected: this.#lastSeen.get(key) ?? '', written: `v${id}`, record }
   }
 
   /** Resolves when no call is in flight. */
@@ -160,7 +198,7 @@ export class Workloads {
     const snapshot = await client.snapshot()
     const lists = new Map<string, number[]>()
     for await (const { key, value } of snapshot.scan({ prefix: 'txn' }))
-      if (!base.has(textOf(key))) lists.set(textOf(key), parseList(value))
+      if (!base.has(textOf(key))) lists.set(textOf(key), listOf(value))
     return { timestamp: snapshot.timestamp, registers, lists }
   }
 
@@ -186,7 +224,7 @@ export class Workloads {
         if (name === 'txn') backoffMs = Math.min(3 * (this.#clock.now() - startedAt), maxBackoffMs)
         const errorName = (error as Error).name
         this.errorCounts[errorName] = (this.errorCounts[errorName] ?? 0) + 1
-        if (!expectedErrors.some((errorClass) => error instanceof errorClass)) {
+        if (!isExpectedError(error)) {
           this.unexpectedErrors.push(`${name} at ${(this.#clock.now() / 1000).toFixed(3)} s: ${error}`)
         }
       }
@@ -205,24 +243,17 @@ export class Workloads {
     random: Random,
     signal: AbortSignal,
   ): Promise<void> {
-    const id = ++this.#operationCount
-    const slot = randomBelow(random, slotCount)
-    const key = keyOf('raw', slot, this.#firstGeneration + Math.floor(id / operationsPerGeneration))
-    const invokedUs = this.#nowUs()
-    const record = (result: Pick<RegisterOperation, 'outcome' | 'found' | 'written'>) => {
-      this.history.registers.push({ client: clientIndex, key, ...result, invokedUs, returnedUs: this.#nowUs() })
-      if (result.outcome !== 'unknown') this.#lastSeen.set(key, result.written ?? result.found)
-    }
+    const [slot, startedAt] = [randomBelow(random, slotCount), this.#clock.now()]
+    const { key, expected: found, written, record } = this.nextRegisterOperation(clientIndex, slot)
     if (randomBelow(random, 3) !== 0) {
       const readFrom = randomBelow(random, 3) === 0 ? 'follower' : 'leader'
       return record({ outcome: 'read', found: textOf(await raw.get(key, { readFrom, signal })) })
     }
-    const [found, written] = [this.#lastSeen.get(key) ?? '', `v${id}`]
     try {
       const result = await raw.compareAndSwap(key, { previous: found || undefined, value: written }, { signal })
       if (!result.swapped) return record({ outcome: 'read', found: textOf(result.previous) })
       record({ outcome: 'swapped', found, written })
-      this.#lastWriteStartedAt.set(keyOf('raw', slot, 0), invokedUs / 1000)
+      this.#lastWriteStartedAt.set(keyOf('raw', slot, 0), startedAt)
     } catch (error) {
       if (error instanceof UndeterminedError) record({ outcome: 'unknown', found, written })
       throw error
@@ -230,17 +261,16 @@ export class Workloads {
   }
 
   /** Reads all lists of a generation from followers, half of the time as a stale read. */
-  async #runSnapshotRead(client: TikvClient, random: Random, signal: AbortSignal): Promise<void> {
-    const { id, keys } = this.#nextTxn()
+  async #runSnapshotRead(client: TikvClient, random: Random, signal: AbortSignal, lane?: number): Promise<void> {
+    const { id, keys, minStartTs } = this.nextTxn(lane)
     const isStale = randomBelow(random, 2) === 0
-    const minStartTs = isStale ? 0n : this.#lastCommitTs
     const snapshot = await client.snapshot({ readFrom: 'follower', signal, ...(isStale && { ageMs: 1500 }) })
     const values = await snapshot.batchGet(keys, { signal })
-    const reads = new Map(keys.map((key, index) => [key, parseList(values[index])]))
-    this.history.txns.push({
+    const reads = new Map(keys.map((key, index) => [key, listOf(values[index])]))
+    this.recordTxn({
       id,
       startTs: snapshot.timestamp,
-      minStartTs,
+      minStartTs: isStale ? 0n : minStartTs,
       outcome: 'committed',
       reads,
       appends: new Map(),
@@ -248,12 +278,12 @@ export class Workloads {
   }
 
   async #runTxn(client: TikvClient, random: Random, signal: AbortSignal): Promise<void> {
-    const { id, keys } = this.#nextTxn()
+    const { id, keys, minStartTs } = this.nextTxn()
     const slots = new Set([
       id % slotCount,
       ...Array.from({ length: randomBelow(random, 3) }, () => randomBelow(random, slotCount)),
     ])
-    const [startedAt, minStartTs] = [this.#clock.now(), this.#lastCommitTs]
+    const startedAt = this.#clock.now()
     const mode = randomBelow(random, 3) === 0 ? 'pessimistic' : 'optimistic'
     const txn = await client.begin({
       mode,
@@ -263,36 +293,29 @@ export class Workloads {
     })
     const [reads, appends] = [new Map<string, number[]>(), new Map<string, number>()]
     const record = (result: Pick<RecordedTxn, 'outcome' | 'commitTs'>) =>
-      this.history.txns.push({ id, startTs: txn.startTs, minStartTs, reads, appends, ...result })
+      this.recordTxn({ id, startTs: txn.startTs, minStartTs, reads, appends, ...result })
     try {
       // Locking reads can see newer data than the snapshot, so only the writes of pessimistic transactions are
       // recorded and checked.
       if (mode === 'optimistic') {
         const readKeys = keys.filter((_, slot) => slots.has(slot) || randomBelow(random, 4) === 0)
         for (const [index, value] of (await txn.batchGet(readKeys, { signal })).entries())
-          reads.set(readKeys[index]!, parseList(value))
+          reads.set(readKeys[index]!, listOf(value))
       }
       for (const slot of slots) {
         const key = keys[slot]!
-        const list = 'getForUpdate' in txn ? parseList(await txn.getForUpdate(key, { signal })) : reads.get(key)!
+        const list = 'getForUpdate' in txn ? listOf(await txn.getForUpdate(key, { signal })) : reads.get(key)!
         txn.put(key, [...list, id].join())
         appends.set(key, 1)
       }
       const commitTs = (await txn.commit({ signal }))!
       record({ outcome: 'committed', commitTs })
-      if (commitTs > this.#lastCommitTs) this.#lastCommitTs = commitTs
       for (const slot of slots) this.#lastWriteStartedAt.set(keyOf('txn', slot, 0), startedAt)
     } catch (error) {
       record({ outcome: error instanceof UndeterminedCommitError ? 'unknown' : 'aborted' })
       if (txn.state === 'active') await txn.rollback()
       throw error
     }
-  }
-
-  #nextTxn(): { readonly id: number; readonly keys: readonly string[] } {
-    const id = ++this.#txnCount
-    const generation = this.#firstGeneration + Math.floor(id / txnsPerGeneration)
-    return { id, keys: Array.from({ length: slotCount }, (_, slot) => keyOf('txn', slot, generation)) }
   }
 
   #nowUs(): number {

@@ -13,6 +13,7 @@ final class Main {
         raw            every method of the raw API
         txn            timestamps, and two-phase commits put together from the client's parts
         probe          read and write one raw key, and print what was allowed
+        operations     run the requests of a chaos run from standard input
         journal-write  write until SIGTERM, and keep a journal of what was acknowledged""";
 
   /** Generous for a busy machine; the client's default of 200 ms assumes an idle one. */
@@ -31,6 +32,7 @@ final class Main {
       case "raw" -> System.exit(RawApi.run(pd, versions.get(flags.getOrDefault("--api", "v1"))));
       case "probe" -> Probe.run(pd, versions.get(flags.getOrDefault("--api", "v1")));
       case "txn" -> System.exit(TxnApi.run(pd));
+      case "operations" -> Operations.serve(pd, versions.get(flags.getOrDefault("--api", "v1")));
       case "journal-write" -> Journal.write(pd, flags.getOrDefault("--mode", "raw"), flags.get("--journal"));
       default -> {
         System.err.println(USAGE);

@@ -1,0 +1,18 @@
+/** The load of one client other than `@stratakv/client`, during one epoch. */
+export interface ClientWorkload {
+  readonly name: string
+  /** Acknowledged writes by mode, and operations that ended otherwise by outcome. */
+  readonly counts: Readonly<Record<string, number>>
+  /** The keys of `counts` that a complete run must have reached. */
+  readonly modes: readonly string[]
+  /** What this workload has found by itself, besides what the checkers find in the shared history. */
+  readonly anomalies: readonly string[]
+  /** Connects, and starts the load. */
+  start(): Promise<void>
+  /** @throws unless the client has an acknowledged write of each of its APIs that began at time `since` or later */
+  assertWritten(since: number): void
+  /** Stops the load, waits for the calls in flight, and completes `anomalies`. The cluster must be available. */
+  finish(): Promise<void>
+  /** Ends the load at once. Calls in flight are recorded with an unknown outcome. */
+  close(): Promise<void>
+}

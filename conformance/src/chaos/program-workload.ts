@@ -1,0 +1,158 @@
+import assert from 'node:assert/strict'
+import { type Clock, type Random, randomBelow, randomFraction, type SeededRandom, sleep } from '@stratakv/core'
+import { pick } from '../pick.ts'
+import type { ClientWorkload } from './client-workload.ts'
+import { laneCount, parseList, slotCount } from './history.ts'
+import type { ProgramClient } from './program-client.ts'
+import type { Workloads } from './workloads.ts'
+
+export interface TxnMode {
+  readonly lock: 'optimistic' | 'pessimistic' | 'fair'
+  readonly commit: '2pc' | 'async' | '1pc' | 'async+1pc'
+}
+
+export interface ProgramWorkloadDeps {
+  readonly client: ProgramClient
+  /** Has the keys and the history, which all clients share. */
+  readonly workloads: Workloads
+  readonly clock: Clock
+  readonly random: SeededRandom
+}
+
+/**
+ * Operations start at a fixed average rate, however long earlier ones take. So the load is low while the cluster is
+ * healthy, and a fault meets many writers in all stages of a commit.
+ */
+const pacing = {
+  txn: { meanIntervalMs: 150, maxInFlight: 80 },
+  raw: { meanIntervalMs: 200, maxInFlight: 4 },
+}
+/** One in so many operations is followed by a burst of `burstSize` more. */
+const burstOdds = 40
+const burstSize = 16
+/** Two such values exceed 16 KiB, at which clients split the prewrite of one region into several requests. */
+const largePaddingBytes = 9000
+
+/** Runs the list-append and register workloads on a client program. */
+export class ProgramWorkload implements ClientWorkload {
+  readonly name: string
+  readonly modes: readonly string[]
+  readonly counts: Record<string, number>
+  readonly anomalies = []
+  readonly #txnModes: readonly TxnMode[]
+  readonly #deps: ProgramWorkloadDeps
+  readonly #lastWriteStartedAt = { txn: -1, raw: -1 }
+  #isStopped = false
+  #running: Promise<unknown> | undefined
+
+  constructor(name: string, txnModes: readonly TxnMode[], deps: ProgramWorkloadDeps) {
+    this.name = name
+    this.#txnModes = txnModes
+    this.#deps = deps
+    this.modes = [...txnModes.map(nameOf), 'raw']
+    this.counts = Object.fromEntries([...this.modes, 'failed', 'unknown'].map((key) => [key, 0]))
+  }
+
+  async start(): Promise<void> {
+    await this.#deps.client.waitUntilReady()
+    this.#running = Promise.all([
+      this.#repeat('txn', (random) => this.#runTxn(random)),
+      this.#repeat('raw', (random) => this.#runRegisterOperation(random)),
+    ])
+  }
+
+  assertWritten(since: number): void {
+    for (const [api, startedAt] of Object.entries(this.#lastWriteStartedAt))
+      assert(startedAt >= since, `no ${api} write of the ${this.name} client succeeded`)
+  }
+
+  async finish(): Promise<void> {
+    this.#isStopped = true
+    await this.#running
+  }
+
+  async close(): Promise<void> {
+    this.#isStopped = true
+    await this.#deps.client.close()
+    await this.#running
+  }
+
+  /** @param operation resolves to the key of `counts` that it has earned, if any */
+  async #repeat(api: keyof typeof pacing, operation: (random: Random) => Promise<string | undefined>): Promise<void> {
+    const { clock } = this.#deps
+    const random = this.#deps.random.fork(api)
+    const { meanIntervalMs, maxInFlight } = pacing[api]
+    const inFlight = new Set<Promise<void>>()
+    while (!this.#isStopped) {
+      const wanted = 1 + (randomBelow(random, burstOdds) === 0 ? burstSize : 0)
+      for (let count = 0; count < wanted && inFlight.size < maxInFlight; count++) {
+        const startedAt = clock.now()
+        const running = operation(random).then((result) => {
+          inFlight.delete(running)
+          if (result === undefined) return
+          this.counts[result]!++
+          if (this.modes.includes(result))
+            this.#lastWriteStartedAt[api] = Math.max(this.#lastWriteStartedAt[api], startedAt)
+        })
+        inFlight.add(running)
+      }
+      await sleep(clock, 2 * meanIntervalMs * randomFraction(random))
+    }
+    await Promise.all(inFlight)
+  }
+
+  async #runTxn(random: Random): Promise<string> {
+    const { client, workloads } = this.#deps
+    const mode = pick(random, this.#txnModes)
+    const { id, keys, minStartTs } = workloads.nextTxn(randomBelow(random, laneCount))
+    const slots = Array.from({ length: 1 + randomBelow(random, 3) }, () => randomBelow(random, slotCount))
+    const written = keys.filter((_, slot) => slots.includes(slot))
+    // Locking reads can see newer data than the snapshot, so only the reads of optimistic transactions are checked.
+    const isOptimistic = mode.lock === 'optimistic'
+    const used = [
+      ...written,
+      ...keys.filter((key) => isOptimistic && !written.includes(key) && randomBelow(random, 4) === 0),
+    ]
+    const padding = randomBelow(random, 4) === 0 ? largePaddingBytes : 0
+    const { outcome, results } = await client.request(
+      `${id}`,
+      'append',
+      mode.lock,
+      mode.commit,
+      padding,
+      written.length,
+      ...used,
+    )
+    const txn = { id, client: `${this.name} ${nameOf(mode)}`, appends: new Map(written.map((key) => [key, 1])) }
+    if (outcome !== 'ok') {
+      const unread = { startTs: 0n, minStartTs: 0n, reads: new Map() }
+      workloads.recordTxn({ ...txn, ...unread, outcome: outcome === 'failed' ? 'aborted' : 'unknown' })
+      return outcome
+    }
+    const [startTs, commitTs] = results.slice(0, 2).map(BigInt) as [bigint, bigint]
+    const reads = new Map(isOptimistic ? used.map((key, index) => [key, parseList(results[2 + index]!)]) : [])
+    workloads.recordTxn({ ...txn, outcome: 'committed', startTs, minStartTs, commitTs, reads })
+    return nameOf(mode)
+  }
+
+  async #runRegisterOperation(random: Random): Promise<string | undefined> {
+    const { client, workloads } = this.#deps
+    const { key, expected, written, record } = workloads.nextRegisterOperation(0, randomBelow(random, slotCount))
+    if (randomBelow(random, 2) === 0) {
+      const { outcome, results } = await client.request(written, 'get', key)
+      if (outcome !== 'ok') return 'failed'
+      record({ outcome: 'read', found: results[0]! })
+      return undefined
+    }
+    const { outcome, results } = await client.request(written, 'cas', key, expected, written)
+    // These clients send a CAS again if its response is lost. So a failed comparison may follow a successful one.
+    const isSwapped = outcome === 'ok' && results[0] === 'true'
+    record({ outcome: isSwapped ? 'swapped' : 'unknown', found: expected, written })
+    if (outcome !== 'ok') return outcome
+    return isSwapped ? 'raw' : undefined
+  }
+}
+
+function nameOf({ lock, commit }: TxnMode): string {
+  return `${lock}/${commit}`
+}
