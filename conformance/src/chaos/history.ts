@@ -67,7 +67,7 @@ export const slotCount = 6
  * Number of sets of lists that the client programs use at a time. A lane is the index of one of these sets. With one
  * set, their many writers would do nothing but conflict.
  */
-export const laneCount = 12
+export const laneCount = 16
 
 /**
  * Returns the key of a slot in a generation. Workloads regularly switch to a new generation of keys, and no operation

@@ -135,6 +135,7 @@ async function run(): Promise<void> {
   await nemesis.run(seconds * 1000, { backups: undefined, mustCoverAll: true })
   await epoch.waitForRecovery()
   await epoch.finish()
+  await checkHistory()
 }
 
 /** Runs all faults and operator actions, with backups, and with rollbacks of the whole cluster in between. */

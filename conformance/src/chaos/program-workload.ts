@@ -32,6 +32,11 @@ const burstOdds = 40
 const burstSize = 16
 /** Two such values exceed 16 KiB, at which clients split the prewrite of one region into several requests. */
 const largePaddingBytes = 9000
+/**
+ * The first lanes never have a pessimistic lock, and a client without pessimistic transactions uses only those. That is
+ * client-java, which loops forever once it has rolled back such a lock: see docs/compat.md.
+ */
+const optimisticLaneCount = 6
 
 /** Runs the list-append and register workloads on a client program. */
 export class ProgramWorkload implements ClientWorkload {
@@ -104,7 +109,7 @@ export class ProgramWorkload implements ClientWorkload {
   async #runTxn(random: Random): Promise<string> {
     const { client, workloads } = this.#deps
     const mode = pick(random, this.#txnModes)
-    const { id, keys, minStartTs } = workloads.nextTxn(randomBelow(random, laneCount))
+    const { id, keys, minStartTs } = workloads.nextTxn(this.#pickLane(random, mode))
     const slots = Array.from({ length: 1 + randomBelow(random, 3) }, () => randomBelow(random, slotCount))
     const written = keys.filter((_, slot) => slots.includes(slot))
     // Locking reads can see newer data than the snapshot, so only the reads of optimistic transactions are checked.
@@ -133,6 +138,12 @@ export class ProgramWorkload implements ClientWorkload {
     const reads = new Map(isOptimistic ? used.map((key, index) => [key, parseList(results[2 + index]!)]) : [])
     workloads.recordTxn({ ...txn, outcome: 'committed', startTs, minStartTs, commitTs, reads })
     return nameOf(mode)
+  }
+
+  #pickLane(random: Random, { lock }: TxnMode): number {
+    if (lock !== 'optimistic') return optimisticLaneCount + randomBelow(random, laneCount - optimisticLaneCount)
+    const hasPessimisticMode = this.#txnModes.some((mode) => mode.lock !== 'optimistic')
+    return randomBelow(random, hasPessimisticMode ? laneCount : optimisticLaneCount)
   }
 
   async #runRegisterOperation(random: Random): Promise<string | undefined> {

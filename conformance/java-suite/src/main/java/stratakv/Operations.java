@@ -14,6 +14,7 @@ import org.tikv.common.ByteWrapper;
 import org.tikv.common.TiConfiguration;
 import org.tikv.common.TiConfiguration.ApiVersion;
 import org.tikv.common.TiSession;
+import org.tikv.common.exception.KeyException;
 import org.tikv.common.exception.RawCASConflictException;
 import org.tikv.common.util.BackOffer;
 import org.tikv.common.util.ConcreteBackOffer;
@@ -120,7 +121,8 @@ final class Operations {
   }
 
   private static String describe(Throwable error) {
-    String text = error.toString().replaceAll("\\s+", " ");
+    Object keyError = error instanceof KeyException e ? e.getKeyErr() : null;
+    String text = (error + (keyError == null ? "" : " " + keyError)).replaceAll("\\s+", " ");
     return error.getCause() == null ? text : text + ": " + describe(error.getCause());
   }
 }
