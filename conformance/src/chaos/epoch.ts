@@ -92,8 +92,9 @@ export class Epoch {
     const [since, { lastCommitTs }] = [clock.now(), this.workloads]
     await poll(clock, maxRecoveryMs, 'the cluster did not recover', () => {
       this.workloads.assertWritten(since)
-      this.workloads.assertDelivered(lastCommitTs)
+      // A client that hangs can keep its locks alive, and so hold the stream back. It is the cause to report.
       for (const workload of this.clientWorkloads) workload.assertWritten(since)
+      this.workloads.assertDelivered(lastCommitTs)
     })
     this.longestRecoveryMs = Math.max(this.longestRecoveryMs, clock.now() - since)
     log(`recovered after ${Math.round(clock.now() - since)} ms`)

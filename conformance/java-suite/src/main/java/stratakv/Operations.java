@@ -40,6 +40,8 @@ final class Operations {
     reader = session.createKVClient();
     TiConfiguration rawConfiguration = Main.configure(TiConfiguration.createRawDefault(pd)).setApiVersion(version);
     rawConfiguration.setEnableAtomicForCAS(true);
+    // The warm-up writes and deletes the empty key, which the history would not explain.
+    rawConfiguration.setWarmUpEnable(false);
     raw = TiSession.create(rawConfiguration).createRawClient();
   }
 
