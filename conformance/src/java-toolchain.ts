@@ -34,6 +34,7 @@ export const javaToolchain: Toolchain = {
     const { code, lines } = await runProgram('mvn', args, maxBuildMs, { cwd: join(conformanceDir, 'java-suite') })
     if (code !== 0) throw new ProgramFailedError('mvn compile', lines.slice(-20).join('\n'))
     const classpath = [join(outputDir, 'classes'), (await readFile(classpathFile, 'utf8')).trim()].join(delimiter)
-    return { java: { command: 'java', args: ['-Xmx1g', '-cp', classpath, 'stratakv.Main'] } }
+    // The programs mostly wait, and the optimizing compiler would take CPU time from the servers.
+    return { java: { command: 'java', args: ['-Xmx1g', '-XX:TieredStopAtLevel=1', '-cp', classpath, 'stratakv.Main'] } }
   },
 }

@@ -22,7 +22,7 @@ export const kvKeyspace = 'chaos-kv'
 const handleCount = 4
 /** Few keys and short pauses make transactions conflict repeatedly, after which they retry with locks. */
 const hotSlotCount = 2
-const maxThinkMs = 400
+const maxThinkMs = 800
 const txnsPerGeneration = 120
 const timeoutMs = 20_000
 

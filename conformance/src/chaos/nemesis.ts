@@ -43,7 +43,7 @@ export const nemesisKinds = [
 type Kind = (typeof nemesisKinds)[number]
 
 /** Maximum time by which a run is extended so that every kind of fault and action occurs at least once. */
-const maxOvertimeMs = 600_000
+const maxOvertimeMs = 900_000
 /** The supervisor's longest backoff, and a slow start. */
 const maxStoreRestartMs = 90_000
 const maxOperatorMs = 10_000

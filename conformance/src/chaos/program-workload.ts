@@ -24,8 +24,8 @@ export interface ProgramWorkloadDeps {
  * healthy, and a fault meets many writers in all stages of a commit.
  */
 const pacing = {
-  txn: { meanIntervalMs: 150, maxInFlight: 80 },
-  raw: { meanIntervalMs: 200, maxInFlight: 4 },
+  txn: { meanIntervalMs: 300, maxInFlight: 80 },
+  raw: { meanIntervalMs: 400, maxInFlight: 4 },
 }
 /** One in so many operations is followed by a burst of `burstSize` more. */
 const burstOdds = 40

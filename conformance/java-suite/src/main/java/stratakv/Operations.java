@@ -28,7 +28,9 @@ import org.tikv.txn.TwoPhaseCommitter;
  * src/chaos/program-client.ts}.
  */
 final class Operations {
-  private static final int BACK_OFF_MS = 5_000;
+  /** Retry budget. client-java uses all of it even for a write conflict, and holds its locks meanwhile. */
+  private static final int BACK_OFF_MS = 2_000;
+
   private static final long LOCK_MS = 3_000;
 
   private final TiSession session;
