@@ -1,9 +1,14 @@
 //! Runs the requests on standard input concurrently, until it is closed. The protocol is described in
 //! `src/chaos/program-client.ts`.
 
+use std::future::poll_fn;
+use std::pin::pin;
 use std::process::ExitCode;
+use std::task::Poll;
 
-use tikv_client::{CheckLevel, Error, RawClient, TimestampExt, Transaction, TransactionClient, TransactionOptions};
+use tikv_client::{
+    CheckLevel, Error, RawClient, Timestamp, TimestampExt, Transaction, TransactionClient, TransactionOptions,
+};
 
 use crate::config_in;
 
@@ -93,7 +98,7 @@ impl Append<'_> {
         let mut txn = client.begin_with_options(options.drop_check(CheckLevel::None)).await.map_err(Failure::Failed)?;
         let error = match self.read_and_write(&mut txn).await {
             Err(error) => error,
-            Ok(lists) => match txn.commit().await {
+            Ok(lists) => match commit_unless_lookup_fails(&mut txn).await {
                 Ok(commit_ts) => {
                     let timestamps = [txn.start_timestamp(), commit_ts.expect("the transaction has writes")];
                     return Ok(timestamps.iter().map(|each| each.version().to_string()).chain(lists).collect());
@@ -123,6 +128,30 @@ impl Append<'_> {
         }
         Ok(lists)
     }
+}
+
+/// Commits, but gives up as soon as PD has failed to look up a region, as if the application had crashed. The client
+/// would skip the keys whose region it cannot find, and report success: see `docs/compat.md`. It retries a lookup
+/// before that, so the failure is seen here first.
+async fn commit_unless_lookup_fails(txn: &mut Transaction) -> Result<Option<Timestamp>, Error> {
+    let count_before = failed_lookup_count();
+    let mut commit = pin!(txn.commit());
+    poll_fn(|context| match failed_lookup_count() > count_before {
+        true => Poll::Ready(Err(Error::StringError("abandoned after a failed region lookup".to_owned()))),
+        false => commit.as_mut().poll(context),
+    })
+    .await
+}
+
+/// The client reports failed lookups only in its metrics.
+fn failed_lookup_count() -> f64 {
+    prometheus::gather()
+        .iter()
+        .filter(|family| family.get_name() == "pd_failed_request_total")
+        .flat_map(|family| family.get_metric())
+        .filter(|metric| metric.get_label().iter().any(|label| label.get_value() == "get_region"))
+        .map(|metric| metric.get_counter().get_value())
+        .sum()
 }
 
 fn is_write_conflict(error: &Error) -> bool {

@@ -15,7 +15,7 @@ import type { Clock } from '@stratakv/core'
 import { ChildProgram, ProgramFailedError } from '../child-program.ts'
 import type { ClientProgram } from '../client-programs.ts'
 import { withTimeout } from '../poll.ts'
-import { maxStartMs } from '../process-startup.ts'
+import { LogTail, maxStartMs } from '../process-startup.ts'
 
 export interface ProgramResponse {
   readonly outcome: 'ok' | 'failed' | 'unknown'
@@ -44,20 +44,19 @@ export class ProgramClient {
     this.#ready = new Promise((resolve) => {
       onReady = resolve
     })
-    let lastLine = ''
+    const output = new LogTail()
     const onLine = (line: string) => {
-      lastLine = line
       if (line === 'ready') onReady()
       const [id = '', outcome, ...results] = line.split('\t')
       if (outcome !== 'ok') log(line.slice(0, 1000))
-      if (outcome !== 'ok' && outcome !== 'failed' && outcome !== 'unknown') return
+      if (outcome !== 'ok' && outcome !== 'failed' && outcome !== 'unknown') return output.append(line)
       this.#pending.get(id)?.({ outcome, results })
       this.#pending.delete(id)
     }
     this.#program = new ChildProgram(command, args, { hasStdin: true, onLine })
     this.#program.exited.then(({ code, signal }) => {
       if (this.#isClosed) return
-      fail(new ProgramFailedError(command, `exited unexpectedly (${signal ?? code}): ${lastLine}`))
+      fail(new ProgramFailedError(command, `exited unexpectedly (${signal ?? code})\n${output.text}`))
     }, fail)
   }
 
