@@ -1,5 +1,5 @@
 /*
- * Loaded into the runner and all nodes with `node --import`. It changes their modules as they are loaded, to plant the
+ * Loaded into the runner and all nodes with `node --import`. It changes their bundles as they are loaded, to plant the
  * bug that CHAOS_BUG names.
  */
 import { type LoadHook, register } from 'node:module'
@@ -12,7 +12,12 @@ const { changes } = plantedBugs.find(({ name }) => name === process.env.CHAOS_BU
 
 export const load: LoadHook = async (url, context, nextLoad) => {
   const loaded = await nextLoad(url, context)
-  const applicable = changes.filter(({ module }) => url.endsWith(`/packages/${module.replace('/', '/dist/')}.js`))
-  if (applicable.length === 0) return loaded
-  return { ...loaded, source: applicable.reduce(applyChange, `${loaded.source}`) }
+  const [, packageName] = /\/packages\/([\w-]+)\/dist\/.*\.js$/.exec(url) ?? []
+  if (packageName === undefined) return loaded
+  const source = `${loaded.source}`
+  // The command's bundle contains all packages. Any other package is spread over several chunks.
+  const applicable = url.endsWith('/stratakv/dist/cli.js')
+    ? changes
+    : changes.filter(({ file, find }) => file.startsWith(`${packageName}/`) && source.includes(find))
+  return { ...loaded, source: applicable.reduce(applyChange, source) }
 }

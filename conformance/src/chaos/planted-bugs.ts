@@ -1,7 +1,7 @@
 export interface CodeChange {
-  /** The module, as `PACKAGE/PATH` without `src/` and the extension. */
-  readonly module: string
-  /** Must occur exactly once, both in the source and in the compiled code. */
+  /** Path of the source file, relative to `packages/`. */
+  readonly file: string
+  /** Must occur exactly once, both in the file and in the bundle of the `stratakv` command. */
   readonly find: string
   readonly replacement: string
 }
@@ -21,14 +21,14 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'future-read-loses-updates',
     changes: [
       {
-        module: 'storage/timestamp-guard',
-        find: 'timestamp <= this.#lastIssuedTs || this.#deps === undefined',
-        replacement: 'true',
+        file: 'storage/src/timestamp-guard.ts',
+        find: 'return timestamp <= this.#lastIssuedTs ||',
+        replacement: 'return true ||',
       },
-      { module: 'client/txn/lock-acquisition', find: 'timestamp >= commitTs', replacement: 'true' },
-      { module: 'client/txn/held-locks', find: 'readTs >= this.#forUpdateTs', replacement: 'true' },
+      { file: 'client/src/txn/lock-acquisition.ts', find: 'timestamp >= commitTs', replacement: 'true' },
+      { file: 'client/src/txn/held-locks.ts', find: 'readTs >= this.#forUpdateTs', replacement: 'true' },
       {
-        module: 'client/txn/held-locks',
+        file: 'client/src/txn/held-locks.ts',
         find: 'this.#readTs = this.#forUpdateTs = readTs',
         replacement: 'this.#readTs = readTs; this.#raiseForUpdateTs(readTs)',
       },
@@ -40,9 +40,9 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'async-commit-falls-back',
     changes: [
       {
-        module: 'storage/commands/prewrite',
-        find: 'if (maxTs === undefined)',
-        replacement: 'if (maxTs === undefined) return this.fallBack(); if (false)',
+        file: 'storage/src/commands/prewrite.ts',
+        find: 'if (maxTs ===',
+        replacement: 'if (maxTs === undefined) return this.fallBack(); if (maxTs ===',
       },
     ],
     flags: ['--clients', 'rust', '--faults', 'cut-off-from-pd', '--seconds', '30'],
@@ -50,16 +50,22 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'no-reset-after-status',
-    changes: [{ module: 'grpc/server-response', find: 'stream.readableEnded', replacement: 'true' }],
+    changes: [
+      {
+        file: 'grpc/src/server-response.ts',
+        find: '.readableEnded) return',
+        replacement: '.readableEnded || true) return',
+      },
+    ],
     flags: ['--clients', 'rust', '--faults', 'resign-pd-leader', '--seconds', '10'],
     anomaly: /anomaly: .*no txn write of the rust client succeeded/,
   },
 ]
 
 /** @throws Error unless the change's pattern occurs exactly once in `code` */
-export function applyChange(code: string, { module, find, replacement }: CodeChange): string {
+export function applyChange(code: string, { file, find, replacement }: CodeChange): string {
   const parts = code.split(find)
   if (parts.length !== 2)
-    throw new Error(`"${find}" occurs in ${module} ${parts.length - 1} times, expected once; update planted-bugs.ts`)
+    throw new Error(`"${find}" of ${file} occurs ${parts.length - 1} times, expected once; update planted-bugs.ts`)
   return parts.join(replacement)
 }
