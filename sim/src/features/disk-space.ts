@@ -19,9 +19,11 @@ export const diskSpaceFeature: Feature = {
       cluster.addClient().client.txn((txn) => txn.put('t/space', 'value'))
     const fillAllDisks = async (context: FeatureContext) => {
       const { machines, clock } = context.cluster
-      for (const { disk } of machines) disk.behavior.availableBytes = 0
+      // With no space at all, nothing can be replicated, which would hide a write that has evaded the check.
+      const availableBytes = randomBelow(random, 2) === 0 ? 0 : reserveBytes - KiB(64)
+      for (const { disk } of machines) disk.behavior.availableBytes = availableBytes
       await clock.advance(1100)
-      if (!machines.every(({ running }) => running?.node.store.diskSpace.availableBytes === 0)) return
+      if (!machines.every(({ running }) => running?.node.store.diskSpace.availableBytes === availableBytes)) return
       let isAccepted = false
       void writeTestKey(context).then(() => {
         isAccepted = true
