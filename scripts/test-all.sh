@@ -26,6 +26,10 @@ check_chaos() {
   command -v go >/dev/null || return 77
   node conformance/dist/chaos/main.js --seconds 60 --access-control 1 "$@"
 }
+check_chaos-bugs() {
+  command -v go >/dev/null && command -v cargo >/dev/null || return 77
+  node conformance/dist/chaos/detect-bugs.js
+}
 # Exit code 77 means that the privileges or tools are missing. The program says which.
 check_power() { node conformance/dist/power-failure/main.js --rounds "${POWER_FAILURES:-6}" "$@"; }
 # Applications and clusters on the portable engine.
@@ -98,7 +102,7 @@ overlap() {
   cat "$report/background"
 }
 
-suite_nightly() { overlap 'chaos power clients tidb' 'sim planted-bugs seeds raft-scenarios fuzz strict'; }
+suite_nightly() { overlap 'chaos chaos-bugs power clients tidb' 'sim planted-bugs seeds raft-scenarios fuzz strict'; }
 
 suite_release() {
   run_steps native
