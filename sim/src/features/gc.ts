@@ -84,7 +84,8 @@ export const gcFeature: Feature = {
     let applicationSafePoint: Timestamp | undefined
     return {
       cluster: {
-        config: { 'gc.enable': true, 'gc.life-time': 1000, 'gc.run-interval': 1000 },
+        // GC would otherwise keep every snapshot of the reader, which it takes for one of TiKV's clients.
+        config: { 'gc.enable': true, 'gc.life-time': 1000, 'gc.run-interval': 1000, 'gc.snapshot-idle-timeout': 0 },
         // A store that cannot reach PD assumes that the clock skew is less than `safePointCacheIntervalMs` +
         // `maxSafePointAgeMs`: 110 s in production, 3.5 s here.
         maxWallOffsetMs: 100,
