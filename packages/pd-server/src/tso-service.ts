@@ -276,5 +276,6 @@ export class TsoService {
 }
 
 function checkCount(count: number): void {
-  if (!Number.isInteger(count) || count < 1 || count > logicalCount) throw invalidCountError('tso', count, logicalCount)
+  if (!Number.isInteger(count) || count < 1 || count >= logicalCount)
+    throw invalidCountError('tso', count, logicalCount - 1)
 }

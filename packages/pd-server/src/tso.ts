@@ -34,6 +34,9 @@ const maxExtraWindowMs = 60_000
  */
 const minWindowMs = 10
 
+/** As in PD, the logical part 0 is never issued, so no transaction has a timestamp that a client derives from a clock. */
+const firstLogical = 1
+
 export type TsoResult =
   /** `timestamp` is the last of the requested batch. */
   | { readonly kind: 'granted'; readonly timestamp: Timestamp }
@@ -57,7 +60,7 @@ export class TsoAllocator {
   readonly #options: TsoOptions
   #physicalMs: number
   /** The next unused logical value at `#physicalMs`. */
-  #logicalNext = 0
+  #logicalNext = firstLogical
   /** PD's time at the last allocation. */
   #unixMs: number
   /** When `#physicalMs` was last updated. */
@@ -84,7 +87,7 @@ export class TsoAllocator {
     return this.#physicalMs
   }
 
-  /** @param count an integer from 1 to 2^18 */
+  /** @param count an integer from 1 to 2^18 - 1 */
   allocate(unixMs: number, now: Instant, count: number): TsoResult {
     this.#unixMs = unixMs
     if (unixMs > this.#physicalMs) this.#setPhysical(unixMs, now)
@@ -134,7 +137,7 @@ export class TsoAllocator {
 
   #setPhysical(physicalMs: number, now: Instant): void {
     this.#physicalMs = physicalMs
-    this.#logicalNext = 0
+    this.#logicalNext = firstLogical
     this.#physicalUpdatedAt = now
   }
 

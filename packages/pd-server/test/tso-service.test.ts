@@ -85,16 +85,16 @@ describe('timestamp service', () => {
 
   it('TSO allocation waits only for the next millisecond when the logical counter is exhausted', async () => {
     const { tso, clock, saves } = service()
-    const first = tso.allocate(logicalCount)
+    const first = tso.allocate(logicalCount - 1)
     saves[0]!.succeed()
     const before = physicalMs(await first)
-    const second = tso.allocate(logicalCount)
+    const second = tso.allocate(logicalCount - 1)
     expect(physicalMs(await clock.settle(second, 10))).toBe(before + 1)
   })
 
   it('lets no request overtake a queued one', async () => {
     const { tso, clock, saves } = service()
-    const first = tso.allocate(logicalCount - 1)
+    const first = tso.allocate(logicalCount - 2)
     saves[0]!.succeed()
     await first
     const waiting = tso.allocate(2)
@@ -112,7 +112,7 @@ describe('timestamp service', () => {
     await first
     // Each takes a whole millisecond, so each needs a forced step of its own.
     clock.stepWallClock(-60_000)
-    const greedy = Array.from({ length: 5 }, () => tso.allocate(logicalCount))
+    const greedy = Array.from({ length: 5 }, () => tso.allocate(logicalCount - 1))
     const results = await clock.settle(Promise.all(greedy), 1000)
     expect(new Set(results.map(physicalMs)).size).toBe(5)
   })
@@ -129,7 +129,7 @@ describe('timestamp service', () => {
 
   it('rejects counts that exceed the logical range', () => {
     const { tso } = service()
-    for (const count of [0, -1, 1.5, logicalCount + 1])
+    for (const count of [0, -1, 1.5, logicalCount])
       expect(() => tso.tryAllocate(count)).toThrow(expect.objectContaining({ code: 'PD_INVALID_COUNT' }))
   })
 

@@ -46,9 +46,9 @@ describe('timestamp allocator', () => {
 
   it('follows the clock and counts within a millisecond', () => {
     const allocator = started()
-    expect(granted(allocator, start, 0, 1)).toBe(composeTimestamp(start, 0))
-    expect(granted(allocator, start, 0, 10)).toBe(composeTimestamp(start, 10))
-    expect(granted(allocator, start + 1, 1, 1)).toBe(composeTimestamp(start + 1, 0))
+    expect(granted(allocator, start, 0, 1)).toBe(composeTimestamp(start, 1))
+    expect(granted(allocator, start, 0, 10)).toBe(composeTimestamp(start, 11))
+    expect(granted(allocator, start + 1, 1, 1)).toBe(composeTimestamp(start + 1, 1))
   })
 
   it('starts after the persisted window, however much of it was used', () => {
@@ -73,31 +73,31 @@ describe('timestamp allocator', () => {
 
   it('holds the physical part while the clock is behind, then follows it again', () => {
     const allocator = started()
-    expect(granted(allocator, start + 100, 100, 1)).toBe(composeTimestamp(start + 100, 0))
-    expect(granted(allocator, start - 60_000, 200, 1)).toBe(composeTimestamp(start + 100, 1))
-    expect(granted(allocator, start + 101, 300, 1)).toBe(composeTimestamp(start + 101, 0))
+    expect(granted(allocator, start + 100, 100, 1)).toBe(composeTimestamp(start + 100, 1))
+    expect(granted(allocator, start - 60_000, 200, 1)).toBe(composeTimestamp(start + 100, 2))
+    expect(granted(allocator, start + 101, 300, 1)).toBe(composeTimestamp(start + 101, 1))
   })
 
-  it('issues all 2^18 timestamps of a millisecond, then waits for the next', () => {
+  it('issues all timestamps of a millisecond except the first, then waits for the next', () => {
     const allocator = started()
-    expect(logicalPart(granted(allocator, start, 0, logicalCount))).toBe(logicalCount - 1)
+    expect(logicalPart(granted(allocator, start, 0, logicalCount - 1))).toBe(logicalCount - 1)
     expect(allocator.allocate(start, 0, 1)).toEqual({ kind: 'wait', delayMs: 1 })
-    expect(granted(allocator, start + 1, 1, 1)).toBe(composeTimestamp(start + 1, 0))
+    expect(granted(allocator, start + 1, 1, 1)).toBe(composeTimestamp(start + 1, 1))
   })
 
   it('wastes the rest of a millisecond rather than split a request', () => {
     const allocator = started()
-    granted(allocator, start, 0, logicalCount - 1)
+    granted(allocator, start, 0, logicalCount - 2)
     expect(allocator.allocate(start, 0, 2).kind).toBe('wait')
     expect(granted(allocator, start, 0, 1)).toBe(composeTimestamp(start, logicalCount - 1))
   })
 
   it('moves ahead of a clock that was set back by 1 ms each 50 ms at most', () => {
     const allocator = started()
-    granted(allocator, start, 0, logicalCount)
+    granted(allocator, start, 0, logicalCount - 1)
     const back = start - 10_000
     expect(allocator.allocate(back, 10, 1)).toEqual({ kind: 'wait', delayMs: 40 })
-    expect(granted(allocator, back, 50, logicalCount)).toBe(composeTimestamp(start + 1, logicalCount - 1))
+    expect(granted(allocator, back, 50, logicalCount - 1)).toBe(composeTimestamp(start + 1, logicalCount - 1))
     expect(allocator.allocate(back, 51, 1)).toEqual({ kind: 'wait', delayMs: 49 })
     expect(physicalMs(granted(allocator, back, 100, 1))).toBe(start + 2)
   })
@@ -111,7 +111,7 @@ describe('timestamp allocator', () => {
     granted(allocator, start + 2999, 2999, 1)
     expect(allocator.allocate(start + 3000, 3000, 1)).toEqual({ kind: 'window', endMs: start + 6000 })
     allocator.onWindowSaved(start + 6000)
-    expect(granted(allocator, start + 3001, 3001, 1)).toBe(composeTimestamp(start + 3001, 0))
+    expect(granted(allocator, start + 3001, 3001, 1)).toBe(composeTimestamp(start + 3001, 1))
   })
 
   it('does not issue timestamps from before an idle period', () => {
@@ -125,7 +125,7 @@ describe('timestamp allocator', () => {
     const step = fc.record({
       wallMs: fc.oneof(fc.integer({ min: 0, max: 100 }), fc.integer({ min: -100_000, max: 100_000 })),
       monotonicMs: fc.integer({ min: 0, max: 200 }),
-      count: fc.oneof(fc.integer({ min: 1, max: 10 }), fc.integer({ min: 1, max: logicalCount })),
+      count: fc.oneof(fc.integer({ min: 1, max: 10 }), fc.integer({ min: 1, max: logicalCount - 1 })),
       outcome: fc.constantFrom('run', 'run', 'run', 'die', 'die after saving', 'save late', 'close'),
     })
     fc.assert(
