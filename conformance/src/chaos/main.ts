@@ -82,8 +82,6 @@ let fail: (error: unknown) => void = () => {}
 const failure = new Promise<never>((_, reject) => {
   fail = reject
 })
-// An uncaught exception in the client library is also an anomaly. Catch it so that the history is still saved.
-process.on('uncaughtException', (error) => fail(error.stack ?? error))
 const faultySync = buildDiskFault('faulty-sync', directory)
 if ('missing' in faultySync) reporter.skip('slow, hung and failing syncs', faultySync.missing)
 const syncLibrary = 'path' in faultySync ? faultySync.path : undefined
@@ -104,6 +102,8 @@ const checks = new Map<string, { readonly counts: Record<string, number>; readon
 const requiredCounts = new Map<string, readonly string[]>()
 const checkedEpochs = new Set<Epoch>()
 
+// An uncaught exception in the client library is also an anomaly. Catch it so that the history is still saved.
+process.on('uncaughtException', (error) => fail(error.stack ?? error))
 try {
   await Promise.race([run(), failure])
   reporter.pass('cluster', `longest recovery ${(longestRecoveryMs / 1000).toFixed(1)} s`)

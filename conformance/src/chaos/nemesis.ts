@@ -82,7 +82,11 @@ export class Nemesis {
         : (['kill-store', 'cut-off-from-pd', 'move', 'change-stores'] as const)),
     ]
     const kinds = deps.kinds ?? nemesisKinds.filter((kind) => !impossible.includes(kind))
-    for (const kind of kinds) assert(!impossible.includes(kind), `this cluster cannot have the fault ${kind}`)
+    for (const kind of kinds)
+      assert(
+        !impossible.includes(kind),
+        `this cluster cannot have the fault ${kind}: it needs a second store per machine, or a C compiler`,
+      )
     this.#counts = new Map(kinds.map((kind) => [kind, 0]))
   }
 
