@@ -175,7 +175,7 @@ describe('a faulty client cannot', () => {
   it("replace another transaction's commit record, but can commit at PD's next timestamp", async () => {
     await using world = await wireNode()
     const [first, second] = [await world.now(), await world.now()]
-    const commitVersion = second + composeTimestamp(100, 0)
+    const commitVersion = second + 1000n
     await prewrite(world, first)
     await commit(world, first, commitVersion)
     expect((await prewrite(world, second, { skipConstraintCheck: true })).regionError).toBeDefined()

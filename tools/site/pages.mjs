@@ -122,7 +122,15 @@ export function sidebars(benchmarks) {
   const interfaces = pagesMatching(/^docs\/implement\/(?!README)/)
     .map((file) => item(file))
     .map(({ text, link }) => ({ text: text.replace('Implement your own ', ''), link }))
-  const references = ['configuration', 'platforms', 'compat', 'client-differences', 'request-limits', 'glossary', 'upstream-fixes']
+  const references = [
+    'configuration',
+    'platforms',
+    'compat',
+    'client-differences',
+    'request-limits',
+    'glossary',
+    'upstream-fixes',
+  ]
   const packageItem = ({ name, directory }) => item(`${directory}/README.md`, name)
   const results = benchmarks.map((name) => ({ text: name, link: `/benchmarks/${name}.html` }))
   const conceptGroup = group('Concepts', [

@@ -374,14 +374,14 @@ describe('member services', () => {
     const request = TsoRequest.create({ header, count: 1, dcLocation: 'global' })
     expect(openStream(followed, pdMethods.tso).outcome()).toMatchObject({
       status: rpcStatus.unavailable,
-      message: 'not leader',
+      message: 'this PD member is not leader',
     })
     const stream = openStream(led, pdMethods.tso)
     stream.send(request)
     await group.clock.advance(10)
     expect(stream.received).toHaveLength(1)
     await group.clock.settle(leader.member!.resign(), 1000)
-    expect(stream.outcome()).toMatchObject({ status: rpcStatus.unavailable, message: 'not leader' })
+    expect(stream.outcome()).toMatchObject({ status: rpcStatus.unavailable, message: 'this PD member is not leader' })
     await group.stop()
   })
 })

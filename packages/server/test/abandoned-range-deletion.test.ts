@@ -29,7 +29,7 @@ it.each(['txn', 'raw'] as const)(
         kv: (next) => overriding<Kv>(next, { write: (...args) => stallOnce().then(() => next.write(...args)) }),
       })
     const modules = [...defaultModules(), { name: 'stall', setup }]
-    const node = await settle(openSimulated({ clock, random: seededRandom(1), modules, defaultApiVersion: 2 }))
+    const node = await openSimulated({ clock, random: seededRandom(1), modules, defaultApiVersion: 2 })
     onTestFinished(() => settle(node.close()))
     const put = (value: string) => (mode === 'raw' ? node.raw.put('b', value) : node.txn((txn) => txn.put('b', value)))
     const get = () => (mode === 'raw' ? node.raw.get('b') : node.txn((txn) => txn.get('b')))

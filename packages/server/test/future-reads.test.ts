@@ -32,6 +32,8 @@ const storage = () => internalsOf(world.node.store).storage
 const execute = <R>(command: WriteCommand<R>) => world.settle(storage().execute(command))
 const now = () => world.settle(world.pd.timestamps(1))
 const ahead = async (ms: number) => (await now()) + composeTimestamp(ms, 0)
+/** A store cannot tell from its clock that this is in the future. */
+const laterInThisMillisecond = async () => (await now()) + 1000n
 const get = (version: Timestamp) => storage().get({ context: world.context, key, version })
 
 function prewriteOf(startTs: Timestamp, fields: Partial<PrewriteRequest> = { tryOnePhase: true }) {
@@ -168,7 +170,7 @@ describe.each<[string, (ts: Timestamp) => Promise<unknown>]>([
 ])("another client's %s in the future", (_, write) => {
   it('is a conflict for a fair lock until PD has reached it', async () => {
     const startTs = await now()
-    await write(await ahead(100))
+    await write(await laterInThisMillisecond())
     await expect(lock(startTs, { allowsConflict: true })).rejects.toThrow(MvccWriteConflictError)
 
     await world.clock.advance(200)
@@ -179,7 +181,7 @@ describe.each<[string, (ts: Timestamp) => Promise<unknown>]>([
   it.each([{}, ...fastCommitModes])('delays a prewrite with %j that checks for no conflicts', async (commitMode) => {
     const startTs = await now()
     const fields = { forUpdateTs: startTs, ...commitMode }
-    await write(await ahead(100))
+    await write(await laterInThisMillisecond())
     await expect(prewrite(startTs, fields)).rejects.toThrow(ReadIndexNotReadyError)
 
     await world.clock.advance(200)
@@ -188,6 +190,20 @@ describe.each<[string, (ts: Timestamp) => Promise<unknown>]>([
     expect(await get(await now())).toEqual(key)
   })
 })
+
+it.each([{}, ...fastCommitModes])(
+  'a prewrite with %j cannot take the start timestamp of a later transaction',
+  async (commitMode) => {
+    const startTs = await ahead(20)
+    await expect(prewrite(startTs, commitMode)).rejects.toThrow('is in the future')
+
+    await world.clock.advance(20)
+    const mutations = [{ kind: 'put' as const, key, value: otherKey }]
+    await prewrite(startTs, { mutations, tryOnePhase: true })
+    await world.clock.advance(1)
+    expect(await get(await now())).toEqual(otherKey)
+  },
+)
 
 describe('a store that cannot reach PD', () => {
   beforeEach(async () => {

@@ -1,11 +1,11 @@
 import {
   type Clock,
   chain,
-  composeTimestamp,
   type Instant,
   type MaybePromise,
   maxTimestamp,
   type PlacementDriver,
+  physicalMs,
   type Timestamp,
 } from '@stratakv/core'
 import { maxTimestampOf } from '@stratakv/mvcc'
@@ -27,6 +27,10 @@ import { maxTimestampOf } from '@stratakv/mvcc'
 // - A newer version that a fair lock is taken over (KvPessimisticLock): `confirm`, or it is a write conflict.
 // - A newer version that a prewrite does not conflict with (KvPrewrite): `confirm`, or the client must retry.
 //
+// A transaction's own timestamps are stored, and its start timestamp is its identity. If that were in the future, PD could
+// issue it to another transaction, whose prewrite would pass for a duplicate. `checkLimit` rejects such a request. (Nothing
+// can tell a made-up start timestamp in the past from the transaction that really has it.)
+//
 // Local commits of the embedded database run the same prewrite. Raw writes take their versions directly from PD.
 //
 // So a read in the future is served like any other, and costs the next async or one-phase commit at most the request to PD
@@ -43,8 +47,8 @@ export type TimestampValidity = 'valid' | 'future' | 'unconfirmed'
 /** As long as the TSO client waits for a response, so that a slow PD is not taken for an unreachable one. */
 const requestTimeoutMs = 3000
 const retryIntervalMs = 200
-/** How far a request's own timestamps may be ahead of PD's time: see `checkLimit`. */
-const maxDrift = composeTimestamp(500, 0)
+/** PD's time is in whole milliseconds, and clients add 1 to its timestamps. */
+const maxDriftMs = 1
 /** For this long, PD's time is estimated without a request. It may advance 1% slower than real time. */
 const maxEstimateAgeMs = 10_000
 
@@ -124,18 +128,19 @@ export class TimestampGuard {
   }
 
   /**
-   * Checks that a timestamp which a request stores is at most 500 ms ahead of PD's time. The rule does not depend on this
-   * limit, which only bounds how long a faulty client can block a key. So PD's time is estimated with the monotonic
-   * clock: a valid timestamp rarely has to wait for PD, and is also accepted while PD is unreachable.
+   * Checks that a timestamp which a request stores is not ahead of PD's time, to the millisecond. That time is estimated
+   * with the monotonic clock, so a valid timestamp rarely has to wait for PD, and is also accepted while PD is unreachable.
    */
   checkLimit(timestamp: Timestamp): MaybePromise<TimestampValidity> {
-    if (timestamp <= this.#lastIssuedTs + maxDrift || this.#deps === undefined) return 'valid'
+    if (timestamp <= this.#lastIssuedTs || this.#deps === undefined) return 'valid'
     const { clock } = this.#deps
-    const ageMs = () => Math.floor(clock.now() - this.#lastIssuedAt)
-    const isWithinLimit = () => timestamp <= this.#lastIssuedTs + maxDrift + composeTimestamp(ageMs(), 0)
-    if (ageMs() < maxEstimateAgeMs && isWithinLimit()) return 'valid'
-    return this.#askPd(() => ageMs() < maxEstimateAgeMs && isWithinLimit()).then((validity) =>
-      validity === 'unconfirmed' && isWithinLimit() ? 'valid' : validity,
+    const isWithinLimit = (maxAgeMs = maxEstimateAgeMs) => {
+      const ageMs = clock.now() - this.#lastIssuedAt
+      return ageMs < maxAgeMs && physicalMs(timestamp) <= physicalMs(this.#lastIssuedTs) + ageMs + maxDriftMs
+    }
+    if (isWithinLimit()) return 'valid'
+    return this.#askPd(isWithinLimit).then((validity) =>
+      validity === 'unconfirmed' && isWithinLimit(Number.POSITIVE_INFINITY) ? 'valid' : validity,
     )
   }
 

@@ -100,8 +100,8 @@ describe("durability, verified from the server's system calls", () => {
         'read: KvGet',
         store.call(tikvMethods.kvGet, kvrpcpb.GetRequest.create({ context, key, version: 20n })),
       )
-      // It must be above the store's last timestamp from PD, and may be slightly ahead of PD.
-      const commitVersion = composeTimestamp(Date.now() + 100, 0)
+      // It must be above the store's last timestamp from PD, so it is the last of this millisecond.
+      const commitVersion = composeTimestamp(Date.now(), 2 ** 18 - 1)
       await trace(
         'write: KvCommit',
         store.call(

@@ -261,8 +261,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'unbounded-max-ts',
     summary: 'a read at a future timestamp pushes later commit timestamps into the future, where no reader sees them',
     file: 'storage/src/timestamp-guard.ts',
-    find: 'timestamp <= this.#lastIssuedTs || this.#deps === undefined',
-    replacement: 'true',
+    find: 'return timestamp <= this.#lastIssuedTs ||',
+    replacement: 'return true ||',
     seedOptions: { features: ['future-reads'], only: true },
   },
   {
@@ -288,6 +288,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     find: 'confirm(conflictTs)',
     replacement: 'confirm(0n)',
     extraChanges: [
+      { file: 'storage/src/timestamp-guard.ts', find: 'maxDriftMs = 1', replacement: 'maxDriftMs = 500' },
       { file: 'client/src/txn/lock-acquisition.ts', find: 'timestamp >= commitTs', replacement: 'true' },
       { file: 'client/src/txn/held-locks.ts', find: 'readTs >= this.#forUpdateTs', replacement: 'true' },
       {

@@ -12,7 +12,7 @@ const keys = ['t/future/a', 't/future/z']
 
 /**
  * Client 1 uses timestamps that PD has not issued yet, which our client refuses but others send: it reads, pushes locks
- * and leaves rollback records. The other clients increment shared counters in every commit mode. No two increments may
+ * and tries to leave rollback records. The other clients increment shared counters in every commit mode. No two increments may
  * return the same value, and each must be in the next snapshot.
  */
 export class FutureReadsWorkload implements Workload {
@@ -56,7 +56,7 @@ export class FutureReadsWorkload implements Workload {
       await this.#sender.send(name, tikvMethods.kvCheckTxnStatus, CheckTxnStatusRequest.create(check))
     }
 
-    // The record blocks the key until PD reaches it, so it must be rare.
+    // A store should reject this. Otherwise the record blocks the key until PD reaches it, so it must be rare.
     if (randomBelow(random, 8) > 0) return
     const rollback = BatchRollbackRequest.create({ keys: [key], startVersion: version })
     await this.#sender.send(name, tikvMethods.kvBatchRollback, rollback)
