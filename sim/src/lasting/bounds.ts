@@ -72,6 +72,12 @@ export function backlogMs({ running, disk }: StoreMachine, regionId?: number): n
   return (1000 * bytes) / disk.behavior.engineBytesPerSecond
 }
 
+/** The size of the puts that the store's current replicas have applied since it started. */
+export function addedBytes({ running }: StoreMachine): number {
+  const replicas = running === undefined ? [] : [...internalsOf(running.node.store).raftStore.replicas.values()]
+  return replicas.reduce((sum, { bytesAdded }) => sum + bytesAdded, 0)
+}
+
 export function hasUnappliedCommits({ running }: StoreMachine): boolean {
   const replicas = running === undefined ? [] : [...internalsOf(running.node.store).raftStore.replicas.values()]
   return replicas.some(({ node, progress }) => node.status.committed > progress.applied.index)

@@ -2,7 +2,7 @@ import { randomBelow, type SeededRandom, type Timer } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import { type DiskBehavior, healthyDisk } from '../world/machine-disk.ts'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
-import { hasUnappliedCommits } from './bounds.ts'
+import { addedBytes, hasUnappliedCommits } from './bounds.ts'
 import { type Movements, noMovements } from './movements.ts'
 import type { ClusterNode } from './nodes.ts'
 import { loadBytesPerSecond } from './overwrites.ts'
@@ -103,12 +103,16 @@ export const lastingFaults: Readonly<Record<string, (context: FaultContext) => L
       const file = await disk.files.open(occupiedPath, 'create-new')
       const occupy = async () => file.append([new Uint8Array(Math.max(0, (await freeBytes()) - leftBytes))])
       await occupy()
+      const addedBefore = addedBytes(store)
       return {
         expectedProblems: [['disk-full']],
         async check() {
           // The other program also takes what the store frees.
           await occupy()
           const bytes = await freeBytes()
+          // Overwrites need little space in the end, so the free space alone would not show that the store takes them.
+          const takenBytes = addedBytes(store) - addedBefore
+          if (takenBytes > leftBytes / 2) return `${store.host} has taken ${takenBytes} bytes of new data`
           return bytes < leftBytes / 5 ? `${store.host} has used up its reserve: ${bytes} bytes are free` : undefined
         },
         async end() {
