@@ -115,6 +115,14 @@ it('commits in one phase even if PD takes two seconds to respond', async () => {
   expect((await prewrite(startTs)).onePhaseCommitTs).toBeGreaterThan(startTs)
 })
 
+it('accepts a timestamp just above its estimate of the time without waiting for a PD that is silent', async () => {
+  world.link.responseDelayMs = 20
+  await world.settle(storage().concurrency.timestamps.fetchIssued())
+  world.link.responseDelayMs = 60_000
+  const prewritten = storage().execute(prewriteOf(await now(), {}))
+  expect(await world.clock.settle(prewritten, 500)).toMatchObject({ locked: [] })
+})
+
 it('does not rely on a response that PD sent before a read', async () => {
   world.link.responseDelayMs = 50
   const startTs = await now()

@@ -51,6 +51,8 @@ const retryIntervalMs = 200
 const maxDriftMs = 1
 /** For this long, PD's time is estimated without a request. It may advance 1% slower than real time. */
 const maxEstimateAgeMs = 10_000
+/** The estimate lags behind PD by a response time. After this long, it has caught up, and a silent PD is not waited for. */
+const maxEstimateLagMs = 100
 
 /**
  * Knows which timestamps PD has issued, and tracks `max_ts`, the highest timestamp at which this store has served a read.
@@ -128,8 +130,9 @@ export class TimestampGuard {
   }
 
   /**
-   * Checks that a timestamp which a request stores is not ahead of PD's time, to the millisecond. That time is estimated
-   * with the monotonic clock, so a valid timestamp rarely has to wait for PD, and is also accepted while PD is unreachable.
+   * Checks that a timestamp which a request stores is not ahead of PD's time. That time is estimated with the monotonic
+   * clock, so a valid timestamp rarely has to wait for PD, and is also accepted while PD is unreachable. The estimate is
+   * exact to a millisecond, except while PD's time stands still: for up to 3 s after a failover, and 50 ms in upstream PD.
    */
   checkLimit(timestamp: Timestamp): MaybePromise<TimestampValidity> {
     if (timestamp <= this.#lastIssuedTs || this.#deps === undefined) return 'valid'
@@ -139,9 +142,16 @@ export class TimestampGuard {
       return ageMs < maxAgeMs && physicalMs(timestamp) <= physicalMs(this.#lastIssuedTs) + ageMs + maxDriftMs
     }
     if (isWithinLimit()) return 'valid'
-    return this.#askPd(isWithinLimit).then((validity) =>
-      validity === 'unconfirmed' && isWithinLimit(Number.POSITIVE_INFINITY) ? 'valid' : validity,
-    )
+
+    return new Promise((resolve) => {
+      const acceptByEstimate = () => isWithinLimit(Number.POSITIVE_INFINITY) && resolve('valid')
+      const timer = clock.after(maxEstimateLagMs, acceptByEstimate)
+      void this.#askPd(isWithinLimit).then((validity) => {
+        timer.cancel()
+        if (validity === 'unconfirmed') acceptByEstimate()
+        resolve(validity)
+      })
+    })
   }
 
   /** Ends the request in flight. From now on, PD counts as unreachable. */
