@@ -41,7 +41,8 @@ export function storageOn(
     { ...defaultStorageOptions, ...options },
   )
   // Tests without a PD make up their timestamps, and all of them count as issued.
-  if (deps.placementDriver === undefined) storage.concurrency.timestamps.isIssued = () => true
+  if (deps.placementDriver === undefined)
+    Object.assign(storage.concurrency.timestamps, { isIssued: () => true, checkLimit: () => 'valid' })
   for (const { id } of regions) storage.concurrency.setMaxTsSynced(id, true)
   return { storage, kv, clock }
 }
