@@ -55,7 +55,8 @@ export const plantedBugs: Readonly<Record<string, (rpc: Rpc) => Rpc>> = {
         if (path !== tikvMethods.kvCommit.path) return request
         const commit = request as kvrpcpb.CommitRequest
         const hasPrimary = commit.keys.some((key) => Buffer.compare(key, commit.primaryKey) === 0)
-        return hasPrimary ? commit : { ...commit, commitVersion: commit.commitVersion + (1n << 18n) * 500n }
+        // A store would reject a timestamp that is further ahead.
+        return hasPrimary ? commit : { ...commit, commitVersion: commit.commitVersion + (1n << 18n) }
       },
     }),
 
