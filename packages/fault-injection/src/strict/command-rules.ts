@@ -16,8 +16,9 @@ import type { ReportRule, strictRules } from './rules.ts'
 export interface CommandRulesDeps {
   readonly report: ReportRule
   apiVersion(): ApiVersion
-  /** PD's time. */
+  /** An estimate of PD's time. */
   unixMs(): number
+  fetchTimestamp(): Promise<Timestamp>
   regionById(id: RegionId): Region | undefined
 }
 
@@ -29,7 +30,13 @@ interface Bounds {
 }
 
 /** Responds as TiKV would. Where TiKV would crash or write something else than was requested, the request is rejected. */
-export function commandRules({ report, apiVersion, unixMs, regionById }: CommandRulesDeps): CommandInterceptors {
+export function commandRules({
+  report,
+  apiVersion,
+  unixMs,
+  fetchTimestamp,
+  regionById,
+}: CommandRulesDeps): CommandInterceptors {
   const rangeError = (command: string, ranges: readonly Bounds[]) => {
     const invalid = apiVersion().hasKeyspaces
       ? ranges.map(toRange).find((range) => !hasOneMode(command, range))
@@ -43,15 +50,26 @@ export function commandRules({ report, apiVersion, unixMs, regionById }: Command
     <Res>(next: CommandHandler<Req, Res>): CommandHandler<Req, Res> =>
     (request, call) =>
       applies(request) ? call.reject(report(rule, command)) : next(request, call)
-  const isFuture = (readTs: Timestamp) => readTs !== maxTimestamp && physicalMs(readTs) > unixMs() + maxReadDriftMs
+  // As in TiKV, PD is asked before a read is rejected, because its clock may have jumped.
+  const rejectFutureRead =
+    <Req>(command: string, readTsOf: (request: Req) => Timestamp) =>
+    <Res>(next: CommandHandler<Req, Res>): CommandHandler<Req, Res> =>
+    (request, call) => {
+      const readTs = readTsOf(request)
+      const isValidAt = (nowMs: number) => readTs === maxTimestamp || physicalMs(readTs) <= nowMs + maxReadDriftMs
+      if (isValidAt(unixMs())) return next(request, call)
+      return fetchTimestamp().then((now) =>
+        isValidAt(physicalMs(now)) ? next(request, call) : call.reject(report('future-read', command)),
+      )
+    }
 
   return {
-    kvGet: rejectIf<kvrpcpb.GetRequest>('future-read', 'get', ({ version }) => isFuture(version)),
-    kvBatchGet: rejectIf<kvrpcpb.BatchGetRequest>('future-read', 'batch_get', ({ version }) => isFuture(version)),
-    kvScanLock: rejectIf<kvrpcpb.ScanLockRequest>('future-read', 'scan_lock', ({ maxVersion }) => isFuture(maxVersion)),
-    coprocessor: rejectIf<coprocessor.Request>('future-read', 'coprocessor', ({ startTs }) => isFuture(startTs)),
-    kvScan: (next) => (request, call) => {
-      if (isFuture(request.version)) return call.reject(report('future-read', 'scan'))
+    kvGet: rejectFutureRead<kvrpcpb.GetRequest>('get', ({ version }) => version),
+    kvBatchGet: rejectFutureRead<kvrpcpb.BatchGetRequest>('batch_get', ({ version }) => version),
+    kvScanLock: rejectFutureRead<kvrpcpb.ScanLockRequest>('scan_lock', ({ maxVersion }) => maxVersion),
+    coprocessor: rejectFutureRead<coprocessor.Request>('coprocessor', ({ startTs }) => startTs),
+    kvScan: (scan) => (request, call) => {
+      const next = rejectFutureRead<kvrpcpb.ScanRequest>('scan', ({ version }) => version)(scan)
       const error = rangeError('scan', [request])
       if (error !== undefined) return scanError(error)
       const isInFirstRegion = !regionById(request.context?.regionId ?? 0)?.startKey.length

@@ -79,6 +79,7 @@ export function strictMode(): Module<StrictMode> {
           report,
           apiVersion,
           unixMs: () => internalsOf(store).clock.unixMs(),
+          fetchTimestamp: () => internalsOf(store).placementDriver.timestamps(1),
           regionById: (id) => internalsOf(store).raftStore.view(id)?.region,
         }),
         portMethod: (next) => (unknownMethods.has(next.method.path) ? unimplemented(next, report) : next),
