@@ -82,18 +82,8 @@ export class SlowStoreDetector {
       const isInherited = isEvicted && now - firstComparedAt < recoveryMs
 
       const isSlow = isInherited || this.slowness(stats.storeId, now) !== undefined
-      const factor = isSlow ? recoveryFactor : 1
       const isPeerThrottled = throttled.some((peer) => peer.stats !== stats)
-      // A busy event loop hides how fast a peer's disk is. So it takes more to make a store slow than to keep it so.
-      const measures = metrics
-        .filter(({ metric }) => isSlow || showsSlowDisk(metric, stats, isPeerThrottled))
-        .map(({ metric, minPeerMs = 0, maxPeerMs = 0 }) => ({
-          metric,
-          ms: stats[metric] ?? 0,
-          peerMs: isSlow ? Math.max(minPeerMs, maxPeerMs / slowRatio) : maxPeerMs,
-        }))
-      const slowness =
-        measures.find(isClearlySlower) ?? measures.find((each) => isClearlySlower({ ...each, ms: factor * each.ms }))
+      const slowness = isSlow ? reasonToStaySlow(stats, metrics) : reasonToBecomeSlow(stats, metrics, isPeerThrottled)
 
       if (isInherited) undecided.push(stats.storeId)
       if (slowness !== undefined && !hasPeers) undecided.push(stats.storeId)
@@ -128,6 +118,34 @@ export class SlowStoreDetector {
     } else if (isSlow) suspect!.recoveringSince ??= now
     else this.#suspects.delete(id)
   }
+}
+
+/** A metric of the other stores, without and with their wait for the event loop. `undefined` if there are none. */
+interface PeerMetric {
+  readonly metric: DiskMetric
+  readonly minPeerMs: number | undefined
+  readonly maxPeerMs: number | undefined
+}
+
+/** A store becomes slow at five times its peers' latency, including their wait, which hides how fast their disks are. */
+function reasonToBecomeSlow(stats: StoreStats, peers: readonly PeerMetric[], isPeerThrottled: boolean) {
+  return peers
+    .filter(({ metric }) => showsSlowDisk(metric, stats, isPeerThrottled))
+    .map(({ metric, maxPeerMs = 0 }): Slowness => ({ metric, ms: stats[metric] ?? 0, peerMs: maxPeerMs }))
+    .find(isClearlySlower)
+}
+
+/** A store stays slow until every metric is below half of its limit. Only a fifth of the peers' wait counts for that. */
+function reasonToStaySlow(stats: StoreStats, peers: readonly PeerMetric[]): Slowness | undefined {
+  const measures = peers.map(({ metric, minPeerMs = 0, maxPeerMs = 0 }) => ({
+    metric,
+    ms: stats[metric] ?? 0,
+    peerMs: Math.max(minPeerMs, maxPeerMs / slowRatio),
+  }))
+  return (
+    measures.find(isClearlySlower) ??
+    measures.find((each) => isClearlySlower({ ...each, ms: recoveryFactor * each.ms }))
+  )
 }
 
 /** True if a high value of the metric is enough to make a store slow. Any metric can keep it so. */

@@ -1,7 +1,7 @@
 import type { LogIndex, Peer, Region, RegionEpoch, RegionId } from '@stratakv/core'
 import type { Message } from '@stratakv/raft'
 import type { DiskUsage } from './disk-space-guard.ts'
-import type { ReplicationLimits } from './replication-policy.ts'
+import type { ReplicationLimits } from './health/replication-policy.ts'
 
 /** What a peer says about itself in its Raft messages. */
 export interface PeerStatus {

@@ -1,7 +1,7 @@
 import { KiB, MiB } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
+import { type ReplicationLimits, ReplicationPolicy } from '../src/health/replication-policy.ts'
 import { acknowledgesInTime, isSnapshotUseful } from '../src/replica/leader-decisions.ts'
-import { type ReplicationLimits, ReplicationPolicy } from '../src/replication-policy.ts'
 
 const intervalMs = 250
 const idle = { bytesPerSecond: 0, delayMs: 0, regionBytes: [] as number[], isBehind: false }

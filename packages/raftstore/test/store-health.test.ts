@@ -1,35 +1,59 @@
-import type { Clock, LoopDelayMonitor } from '@stratakv/core'
+import { type Clock, MiB } from '@stratakv/core'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
-import { type DiskSample, StoreHealth } from '../src/worker/store-health.ts'
+import { ReplicationFlow, type ReplicationFlowDeps } from '../src/health/replication-flow.ts'
+import { StoreHealth, type StoreHealthDeps } from '../src/health/store-health.ts'
+import type { Replica } from '../src/replica/replica.ts'
 
-function start({ loopDelay, timerDelayMs = 0 }: { loopDelay?: LoopDelayMonitor; timerDelayMs?: number } = {}) {
+const electionTimeoutMs = 10_000
+const fastDisk = { logLatencyMs: 1 as number | undefined, logDelayMs: 0, engineLatencyMs: 0, applyDelayMs: 0 }
+
+/** A store with one follower, whose disk behaves as `run` says. */
+function start({ timerDelayMs = 0, backlogBytes = 0 } = {}) {
   const clock = simulatedClock()
-  const state = { sample: {} as Partial<DiskSample>, hasCaughtUp: true, probeCount: 0 }
-  const store = {
-    takeDiskSample: () => ({
-      logLatencyMs: 1,
-      logDelayMs: 0,
-      engineLatencyMs: 0,
-      applyDelayMs: 0,
-      isCompacting: false,
-      ...state.sample,
-    }),
-    probeLog: () => state.probeCount++,
-    hasCaughtUp: () => state.hasCaughtUp,
-    takeCommitLatencyMs: () => 7,
-  }
   const lateClock = { now: () => clock.now(), after: (ms, run) => clock.after(ms + timerDelayMs, run) } as Clock
+  const state = { disk: fastDisk, probeCount: 0 }
+  const follower = {
+    region: { peers: [{}, {}, {}] },
+    peerTracker: { hasLiveLeader: (): boolean => true },
+    progress: { applied: { index: 1 } },
+    log: { lastIndex: () => 100, bytesBetween: () => backlogBytes },
+    status: { state: 'current', lagMs: 0 },
+  }
+  const writer = {
+    takeLatencyMs: () => state.disk.logLatencyMs,
+    get delayMs() {
+      return state.disk.logDelayMs
+    },
+    get pendingLatencyMs() {
+      return state.disk.logDelayMs
+    },
+    add: () => state.probeCount++,
+    flush() {},
+  }
+  const applyLoop = {
+    delayMs: () => state.disk.applyDelayMs,
+    get batchAgeMs() {
+      return state.disk.engineLatencyMs
+    },
+  }
+
+  const flowDeps = { clock, engine: {}, replicas: [follower], applyLoop: () => applyLoop }
+  const flow = new ReplicationFlow(flowDeps as unknown as ReplicationFlowDeps, {
+    electionTimeoutMs,
+    maxLogBytes: MiB(72),
+  })
+  const deps = { clock: lateClock, writer, applyLoop, flow, canProbe: () => true }
+  const health = new StoreHealth(deps as unknown as StoreHealthDeps, electionTimeoutMs)
   const reports: object[] = []
-  const health: StoreHealth = new StoreHealth(
-    { clock: lateClock, store, loopDelay, onChanged: () => reports.push(health.takeStats()) },
-    { electionTimeoutMs: 10_000 },
-  )
-  const run = (ms: number, sample: Partial<DiskSample> = {}) => {
-    state.sample = sample
+  health.onStatsChanged = () => reports.push(health.stats.take())
+  health.start([follower as unknown as Replica])
+
+  const run = (ms: number, disk: Partial<typeof fastDisk> = {}) => {
+    state.disk = { ...fastDisk, ...disk }
     return clock.advance(ms)
   }
-  return { clock, state, health, reports, run }
+  return { clock, state, follower, flow, health, reports, run }
 }
 
 it.each(['logLatencyMs', 'engineLatencyMs', 'applyDelayMs'])(
@@ -56,16 +80,16 @@ it('does not report brief pauses', async () => {
 it('does not blame the disk for a busy event loop', async () => {
   const { health, run } = start({ timerDelayMs: 40 })
   await run(10_000, { logLatencyMs: 150 })
-  expect(health.takeStats().logLatencyMs).toBe(0)
+  expect(health.stats.take().logLatencyMs).toBe(0)
 })
 
 it('does not blame the disk for the backlog after a restart, unless it lasts', async () => {
-  const { state, health, run } = start()
-  state.hasCaughtUp = false
+  const { follower, health, run } = start()
+  follower.status.state = 'behind'
   await run(50_000, { applyDelayMs: 5000 })
-  expect(health.takeStats().applyDelayMs).toBe(0)
+  expect(health.stats.take().applyDelayMs).toBe(0)
   await run(20_000, { applyDelayMs: 5000 })
-  expect(health.takeStats().applyDelayMs).toBe(5000)
+  expect(health.stats.take().applyDelayMs).toBe(5000)
 })
 
 it('probes an idle log only if its last write was slow', async () => {
@@ -80,22 +104,37 @@ it('probes an idle log only if its last write was slow', async () => {
 it('reports a hung disk while it hangs, and adds no probes to it', async () => {
   const { clock, state, health, run } = start()
   await run(30_000, { logLatencyMs: undefined, logDelayMs: 30_000 })
-  expect(health.takeStats()).toMatchObject({ isBusy: true, slowScore: 100 })
-  expect(health.takeStats().isBusy).toBe(true)
+  expect(health.stats.take()).toMatchObject({ longestWriteMs: 30_000, slowScore: 100 })
+  expect(health.stats.take().longestWriteMs).toBe(30_000)
   expect(state.probeCount).toBe(0)
   await run(1000)
-  expect(health.takeStats()).toMatchObject({ isBusy: false, slowScore: 1 })
+  expect(health.stats.take()).toMatchObject({ longestWriteMs: 1, slowScore: 1 })
   health.close()
   clock.assertIdle()
 })
 
-it('reports the commit latency and the event loop delay', () => {
-  let isClosed = false
-  const close = () => {
-    isClosed = true
-  }
-  const { health } = start({ loopDelay: { take: () => ({ p99Ms: 3, maxMs: 12_000 }), close } })
-  expect(health.takeStats()).toMatchObject({ isBusy: true, slowScore: 1, commitLatencyMs: 7, loopDelayMs: 3 })
-  health.close()
-  expect(isClosed).toBe(true)
+it.each([
+  { cause: 'its engine', timerDelayMs: 0, isLimited: true },
+  { cause: 'its event loop', timerDelayMs: 100, isLimited: false },
+])('a store whose backlog waits for $cause is limited: $isLimited', async ({ timerDelayMs, isLimited }) => {
+  const { flow, run } = start({ timerDelayMs, backlogBytes: MiB(10) })
+  await run(30_000, { applyDelayMs: 3000, engineLatencyMs: 200 })
+  expect(flow.limits !== undefined).toBe(isLimited)
+})
+
+it('catches up once, is backlogged whenever entries wait, and stays stopping', async () => {
+  const { follower, health, run } = start()
+  follower.status.state = 'unknown'
+  expect(health.state).toBe('catching-up')
+
+  follower.status.state = 'current'
+  expect(health.state).toBe('normal')
+
+  follower.status.state = 'behind'
+  await run(250, { applyDelayMs: 2000 })
+  expect(health.state).toBe('backlogged')
+
+  health.markStopping()
+  await run(250)
+  expect(health.state).toBe('stopping')
 })

@@ -2,7 +2,7 @@ import { MiB, noTelemetry, type PlacementDriver } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { openPlacementDriver } from '@stratakv/pd-server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { openSimulated } from './support/simulated-node.ts'
 
 // Found by the simulator: a store that was partitioned from PD took seven seconds to close.
@@ -61,6 +61,22 @@ it('a store reports its address, start time and health to PD', async () => {
   expect(placementDriver.storeRecord(node.store.storeId)!.stats!.isBusy).toBe(true)
   await placementDriver.close()
   clock.assertIdle()
+})
+
+it('a store whose event loop has stalled for an election timeout reports itself as busy', async () => {
+  const [clock, random] = [simulatedClock(), seededRandom(1)]
+  const placementDriver = await openPlacementDriver(
+    { fs: createMemoryDisk({ random }), clock, random, telemetry: noTelemetry() },
+    { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'] },
+  )
+  const monitor = { take: () => ({ p99Ms: 3, maxMs: 12_000 }), close: vi.fn() }
+  const eventLoop = () => ({ schedule: queueMicrotask, monitorDelay: () => monitor })
+  const node = await openSimulated({ clock, random }, { placementDriver: () => placementDriver, eventLoop })
+
+  expect(placementDriver.storeRecord(node.store.storeId)!.stats).toMatchObject({ isBusy: true, slowScore: 1 })
+  await node.close()
+  expect(monitor.close).toHaveBeenCalledOnce()
+  await placementDriver.close()
 })
 
 it('raftstore.capacity limits the space that a store reports and uses', async () => {

@@ -443,16 +443,11 @@ export const plantedBugs: readonly PlantedBug[] = [
     find: 'return !status.isBehind && (status.appliedIndex ?? progress.match) >= index',
     replacement: 'return progress.match >= index',
     extraChanges: [
-      { find: 'return this.#statuses.get(id)?.isBehind === true', replacement: 'return false' },
+      { find: "return status.isBehind ? 'behind' : 'current'", replacement: "return 'current'" },
       {
-        file: 'raftstore/src/store/apply-backlog.ts',
-        find: 'if (this.hasCaughtUp()) return false',
-        replacement: 'return false',
-      },
-      {
-        file: 'raftstore/src/store/raft-store.ts',
-        find: ' || this.#backlog.isLong || this.#flow.lagMs > 0',
-        replacement: '',
+        file: 'raftstore/src/health/store-health.ts',
+        find: 'this.#enter(this.#currentState())',
+        replacement: "this.#enter('normal')",
       },
     ],
     seedOptions: { lasting: true, fault: 'restart with a backlog', roundCount: 1 },

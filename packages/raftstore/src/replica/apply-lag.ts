@@ -1,7 +1,17 @@
 import type { Instant, LogIndex } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 
 /** A replica that applies an entry more than this long after its leader is behind. As a leader, it would delay reads. */
 export const maxApplyLagMs = 1000
+
+/**
+ * How far a follower is. It reports to its leader whether it is `current`, and only then does it get the leadership.
+ * - `needs-snapshot`: it has no data, or its leader's log no longer has the entries that it lacks.
+ * - `unknown`: it has not been compared with its leader yet. A replica starts in this state and never returns to it.
+ * - `behind`: it applies entries more than {@link maxApplyLagMs} after its leader.
+ * - `current`.
+ */
+export type FollowerState = 'needs-snapshot' | 'unknown' | 'behind' | 'current'
 
 /**
  * Tells whether a follower keeps up with applying its leader's log. The lag is measured in time, because no number of
@@ -31,13 +41,15 @@ export class ApplyLag {
   }
 
   onApplied(applied: LogIndex, now: Instant): void {
+    assert(this.isAwaited(applied), 'a lag is measured only when its target has been applied')
     this.#lastLagMs = now - this.#targetSetAt
     this.#isMeasured = true
     this.#setTarget(applied, now)
   }
 
-  isBehind(now: Instant): boolean {
-    return !this.#isMeasured || this.lagMs(now) > maxApplyLagMs
+  state(now: Instant): FollowerState {
+    if (!this.#isMeasured) return 'unknown'
+    return this.lagMs(now) > maxApplyLagMs ? 'behind' : 'current'
   }
 
   lagMs(now: Instant): number {

@@ -3,6 +3,7 @@ import { formsQuorum } from '@stratakv/core/internal'
 import type { AsyncReadyNode } from '@stratakv/raft'
 import { type DiskUsage, hasRoomFor, type WriteKind } from '../disk-space-guard.ts'
 import type { PeerStatus } from '../peer-message.ts'
+import type { FollowerState } from './apply-lag.ts'
 import { FollowerLimits, type FollowerLimitsContext, type LeaderTiming, needsSnapshot } from './follower-limits.ts'
 
 /** The live replica state that {@link Followers} reads. */
@@ -121,9 +122,13 @@ export class Followers {
     }
   }
 
-  /** True if the follower has reported that it has a backlog to apply. */
-  isBehind(id: PeerId): boolean {
-    return this.#statuses.get(id)?.isBehind === true
+  /** The follower's state, as far as its leader knows. */
+  stateOf(id: PeerId): FollowerState {
+    const { node, log } = this.#replica
+    if ((node.progress.get(id)?.match ?? 0) < log.firstIndex() - 1) return 'needs-snapshot'
+    const status = this.#statuses.get(id)
+    if (status === undefined) return 'unknown'
+    return status.isBehind ? 'behind' : 'current'
   }
 
   /** True if the follower asks for a shorter log, which only its leader can give it. */

@@ -1,5 +1,5 @@
 import { type AdmissionRejection, KiB } from '@stratakv/core'
-import { catchUpFactor, type ReplicationLimits } from '../replication-policy.ts'
+import { catchUpFactor, type ReplicationLimits } from '../health/replication-policy.ts'
 
 // What a leader does with the limits of an overloaded follower, besides keeping to its window.
 

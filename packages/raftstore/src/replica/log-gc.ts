@@ -44,7 +44,7 @@ export interface LogGcContext extends Pick<FollowersContext, 'meta' | 'downPeers
   readonly progress: ApplyState
   readonly merging: MergeState | undefined
   readonly node: Pick<AsyncReadyNode, 'progress'>
-  readonly followers: Pick<Followers, 'isBehind' | 'needsShorterLog'>
+  readonly followers: Pick<Followers, 'stateOf' | 'needsShorterLog'>
 }
 
 /**
@@ -126,7 +126,7 @@ export class RaftLogGc {
   }
 
   #keepsUp(id: PeerId, { state, isReplicationPaused }: Readonly<Progress>): boolean {
-    return state === 'replicate' && !isReplicationPaused && !this.#replica.followers.isBehind(id)
+    return state === 'replicate' && !isReplicationPaused && this.#replica.followers.stateOf(id) !== 'behind'
   }
 
   get #followers(): [PeerId, Readonly<Progress>][] {

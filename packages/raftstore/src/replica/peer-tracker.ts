@@ -4,15 +4,13 @@ import type { PeerMessage } from '../peer-message.ts'
 import type { Followers } from './followers.ts'
 import { createExtraMessage, type SenderContext } from './outgoing-message.ts'
 import { PeerActivity } from './peer-activity.ts'
-import type { PeerStorage } from './peer-storage.ts'
 
 /** The live replica state that {@link PeerTracker} reads. */
 export interface PeerTrackerContext extends SenderContext {
   readonly isLeader: boolean
   readonly isHibernating: boolean
-  readonly log: Pick<PeerStorage, 'firstIndex'>
   readonly node: AsyncReadyNode
-  readonly followers: Pick<Followers, 'isBehind' | 'limits'>
+  readonly followers: Pick<Followers, 'stateOf' | 'limits'>
 }
 
 export interface PeerTrackerDeps {
@@ -163,15 +161,12 @@ export class PeerTracker {
 
   /** Leader only: true for the leader itself, and for a peer that has responded since `since` and needs no snapshot. */
   isHealthy(id: PeerId, since: Instant): boolean {
-    return id === this.#replica.meta.id || (this.#activity.lastSeen(id) >= since && !this.#needsSnapshot(id))
+    const { meta, followers } = this.#replica
+    return id === meta.id || (this.#activity.lastSeen(id) >= since && followers.stateOf(id) !== 'needs-snapshot')
   }
 
   #isPending(id: PeerId): boolean {
-    return this.#needsSnapshot(id) || this.#replica.followers.isBehind(id)
-  }
-
-  #needsSnapshot(id: PeerId): boolean {
-    const { log, node } = this.#replica
-    return (node.progress.get(id)?.match ?? 0) < log.firstIndex() - 1
+    const state = this.#replica.followers.stateOf(id)
+    return state === 'needs-snapshot' || state === 'behind'
   }
 }

@@ -166,7 +166,7 @@ export interface HibernationContext extends SenderContext {
     'leader' | 'status' | 'progress' | 'hasReady' | 'lastIndex' | 'ping' | 'addMissedTicks'
   >
   readonly log: Pick<PeerStorage, 'evictTo'>
-  readonly followers: Pick<Followers, 'isBehind' | 'onHibernate'>
+  readonly followers: Pick<Followers, 'stateOf' | 'onHibernate'>
   downPeers(downMs: number): DownPeer[]
 }
 
@@ -348,7 +348,7 @@ export class ReplicaHibernation {
     const { lastIndex, committed, transferee } = node.status
     const matches = [...node.progress].filter(([id]) => !this.#absentPeers.has(id)).map(([, { match }]) => match)
     // A follower that is behind would stay pending until the region wakes up.
-    const isBusy = hasWork || transferee !== 0 || this.#others.some(({ id }) => followers.isBehind(id))
+    const isBusy = hasWork || transferee !== 0 || this.#others.some(({ id }) => followers.stateOf(id) === 'behind')
     return canLeaderHibernate({ lastIndex, committed, applied: progress.applied.index, matches, hasWork: isBusy })
   }
 }

@@ -1,34 +1,21 @@
 import type { Clock, LogIndex, RaftLogChange, Random } from '@stratakv/core'
 import type { ReplicaReadGuard } from '@stratakv/core/internal'
 import type { ConfChangeCodec, Entry, Snapshot } from '@stratakv/raft'
-import type { AppliedEntry, ApplyDelegate } from '../apply/apply-entry.ts'
+import type { AppliedEntry } from '../apply/apply-entry.ts'
 import type { DiskSpaceGuard } from '../disk-space-guard.ts'
+import type { ReplicationFlow } from '../health/replication-flow.ts'
+import type { StoreHealth } from '../health/store-health.ts'
 import type { PeerMessage } from '../peer-message.ts'
-import type { ReplicationLimits } from '../replication-policy.ts'
+import type { ApplyQuota } from '../store/apply-quota.ts'
 import type { CommandLimits } from './command-checks.ts'
 import type { CommitLatencyHistogram } from './commit-latency-histogram.ts'
 import type { ReadEntries } from './peer-storage.ts'
 
-/** The entries of all regions that a store has yet to apply. */
-export interface StoreBacklog {
-  /** True if an entry of the replica has been waiting for an election timeout. */
-  isStuck(target: ApplyDelegate): boolean
-  /** A follower with more committed entries to apply than this accepts no further ones. */
-  readonly maxRegionBytes: number
-}
-
-/** What the flow control of replication lets a store's followers accept. */
-export interface StoreFlow {
-  /** Set while the store is overloaded. */
-  readonly limits: ReplicationLimits | undefined
-  /** An overloaded store takes one snapshot at a time. */
-  readonly defersSnapshots: boolean
-}
-
 export interface ReplicaDeps {
-  readonly flow: StoreFlow
+  readonly flow: Pick<ReplicationFlow, 'limits' | 'defersSnapshots'>
   readonly diskSpace: DiskSpaceGuard
-  readonly backlog: StoreBacklog
+  readonly applyQuota: Pick<ApplyQuota, 'maxRegionBytes'>
+  readonly health: Pick<StoreHealth, 'isStuck'>
   readonly clock: Clock
   readonly random: Random
   readonly confChangeCodec: ConfChangeCodec

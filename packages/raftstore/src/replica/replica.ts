@@ -287,9 +287,9 @@ export class Replica {
    * of such a replica instead would prolong the election whenever it is the only one that can win.
    */
   #stepAsideIfBacklogged(): void {
-    const { clock, backlog } = this.#deps
+    const { clock, health } = this.#deps
     const isBacklogged = this.hasAppliedCurrentTerm
-      ? backlog.isStuck(this.applyTarget)
+      ? health.isStuck(this.applyTarget)
       : clock.now() - this.#leaderSince > maxApplyLagMs
     if (!isBacklogged || this.#isForceLeader || this.#handover.isActive) {
       this.#successorIndex = undefined
@@ -302,11 +302,6 @@ export class Replica {
       ({ id, role }) => role === 'voter' && this.followers.canTakeOver(id, index),
     )
     if (successor !== undefined) this.transferLeader(successor.id).catch(() => {})
-  }
-
-  /** True if the replica has not applied what its leader applied a while ago, or has had no leader since it was opened. */
-  get isBehind(): boolean {
-    return this.isLeader ? !this.hasAppliedCurrentTerm : this.status.isBehind
   }
 
   /** Wakes up the replica. Must be called for each request to it. */

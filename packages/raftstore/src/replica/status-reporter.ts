@@ -1,9 +1,9 @@
 import type { LogIndex, Peer } from '@stratakv/core'
 import type { AsyncReadyNode } from '@stratakv/raft'
+import type { ReplicationLimits } from '../health/replication-policy.ts'
 import { type PeerStatus, unknownStatus } from '../peer-message.ts'
 import type { ApplyState } from '../region-state.ts'
-import type { ReplicationLimits } from '../replication-policy.ts'
-import { ApplyLag } from './apply-lag.ts'
+import { ApplyLag, type FollowerState } from './apply-lag.ts'
 import { createExtraMessage, type SenderContext } from './outgoing-message.ts'
 import type { PeerStorage } from './peer-storage.ts'
 import type { ReplicaDeps } from './replica-options.ts'
@@ -14,6 +14,7 @@ export interface StatusContext extends SenderContext {
   readonly leader: Peer | undefined
   readonly isInitialized: boolean
   readonly hasData: boolean
+  readonly hasAppliedCurrentTerm: boolean
   readonly isApplyingSnapshot: boolean
   readonly isLogTooLong: boolean
   readonly progress: ApplyState
@@ -21,7 +22,7 @@ export interface StatusContext extends SenderContext {
   readonly node: Pick<AsyncReadyNode, 'lastIndex' | 'status' | 'pendingSnapshot'>
 }
 
-type StatusDeps = Pick<ReplicaDeps, 'clock' | 'diskSpace' | 'backlog' | 'flow' | 'send'>
+type StatusDeps = Pick<ReplicaDeps, 'clock' | 'diskSpace' | 'applyQuota' | 'flow' | 'send'>
 
 /** Computes the {@link PeerStatus} of a replica, and tells its leader at once when it can take more. */
 export class StatusReporter {
@@ -48,7 +49,7 @@ export class StatusReporter {
     const { isLeader, isLogTooLong, progress } = this.#replica
     this.#reported = {
       appliedIndex: progress.applied.index,
-      isBehind: !isLeader && this.isBehind,
+      isBehind: !isLeader && this.state !== 'current',
       acceptsEntries: isLeader || this.acceptsEntries,
       diskUsage: diskSpace.usage,
       isLogTooLong,
@@ -58,9 +59,11 @@ export class StatusReporter {
     return this.#reported
   }
 
-  /** For a follower: see `Replica.isBehind`. */
-  get isBehind(): boolean {
-    return !this.#replica.hasData || this.#applyLag.isBehind(this.#deps.clock.now())
+  /** A leader is `behind` until it has applied an entry of its own term. */
+  get state(): FollowerState {
+    const { isLeader, hasAppliedCurrentTerm, hasData } = this.#replica
+    if (isLeader) return hasAppliedCurrentTerm ? 'current' : 'behind'
+    return hasData ? this.#applyLag.state(this.#deps.clock.now()) : 'needs-snapshot'
   }
 
   /** How much later than its leader the follower applies entries; 0 before its first snapshot. */
@@ -73,10 +76,10 @@ export class StatusReporter {
    * bounds both even if flow control is off, or has not reacted yet.
    */
   get acceptsEntries(): boolean {
-    const { diskSpace, backlog } = this.#deps
+    const { diskSpace, applyQuota } = this.#deps
     if (!diskSpace.acceptsEntries) return false
     const { log, progress } = this.#replica
-    const { maxRegionBytes } = backlog
+    const { maxRegionBytes } = applyQuota
     return (
       log.bytesBetween(progress.applied.index, log.lastIndex()) <= maxRegionBytes ||
       this.#backlogBytes <= maxRegionBytes
@@ -93,7 +96,9 @@ export class StatusReporter {
     if (this.#applyLag.isAwaited(applied)) this.#applyLag.onApplied(applied, this.#deps.clock.now())
     this.blocksElection = false
     const { isBehind, acceptsEntries } = this.#reported
-    const hasRecovered = acceptsEntries ? this.#wasWindowShort || (isBehind && !this.isBehind) : this.acceptsEntries
+    const hasRecovered = acceptsEntries
+      ? this.#wasWindowShort || (isBehind && this.state === 'current')
+      : this.acceptsEntries
     if (!hasRecovered) return
 
     // A quorum or an operator may be waiting for this replica, so the leader should not wait until its next heartbeat.

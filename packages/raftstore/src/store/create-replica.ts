@@ -15,7 +15,7 @@ import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import type { CommitLatencyHistogram } from '../replica/commit-latency-histogram.ts'
 import type { LoadedReplica } from '../replica/load-replica.ts'
 import { Replica } from '../replica/replica.ts'
-import type { StoreBacklog, StoreFlow } from '../replica/replica-options.ts'
+import type { ReplicaDeps } from '../replica/replica-options.ts'
 import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import { initialTerm } from '../state-records.ts'
 import type { ApplyScheduler } from './apply-scheduler.ts'
@@ -25,14 +25,12 @@ import type { RegionObservers } from './region-observers.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
 /** The components of a store that its replicas need. */
-export interface StoreContext {
+export interface StoreContext extends Pick<ReplicaDeps, 'applyQuota' | 'health' | 'flow'> {
   readonly clock: Clock
   readonly random: Random
   readonly logEngine: RaftLogEngine
   readonly replicas: ReplicaTable
   readonly diskSpace: DiskSpaceGuard
-  readonly backlog: StoreBacklog
-  readonly flow: StoreFlow
   readonly poller: RaftPoller
   readonly applyScheduler: ApplyScheduler
   readonly observers: RegionObservers
@@ -59,7 +57,8 @@ export function createReplica(
     logEngine,
     replicas,
     diskSpace,
-    backlog,
+    applyQuota,
+    health,
     flow,
     poller,
     applyScheduler,
@@ -81,7 +80,8 @@ export function createReplica(
       clock,
       random,
       diskSpace,
-      backlog,
+      applyQuota,
+      health,
       flow,
       confChangeCodec: eraftConfChangeCodec,
       commitLatencyHistogram,

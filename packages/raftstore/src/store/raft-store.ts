@@ -21,6 +21,8 @@ import { queueMicrotask } from '@stratakv/core/internal'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { DiskSpaceGuard } from '../disk-space-guard.ts'
 import { regionObserverError, StoreRemovedError, snapshotRejectedError } from '../errors.ts'
+import { ReplicationFlow } from '../health/replication-flow.ts'
+import { StoreHealth } from '../health/store-health.ts'
 import { dataEndKey, dataKey, outdatedStoreKey } from '../keys.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import { RaftstoreError } from '../raftstore-error.ts'
@@ -34,9 +36,8 @@ import { type ReplicaView, replicaView } from '../replica/replica-view.ts'
 import { SnapshotAdmission } from '../snapshot/snapshot-admission.ts'
 import { SnapshotFileStore } from '../snapshot/snapshot-file-store.ts'
 import { type SnapshotCounts, SnapshotManager } from '../snapshot/snapshot-manager.ts'
-import type { DiskSample } from '../worker/store-health.ts'
-import { ApplyBacklog } from './apply-backlog.ts'
 import { ApplyLoop } from './apply-loop.ts'
+import { ApplyQuota } from './apply-quota.ts'
 import { ApplyResultHandler } from './apply-result-handler.ts'
 import { ApplyScheduler } from './apply-scheduler.ts'
 import { ConsistencyChecker } from './consistency-checker.ts'
@@ -46,7 +47,7 @@ import { Inbox } from './inbox.ts'
 import { evictLeaders } from './leader-eviction.ts'
 import { LogCompactor } from './log-compactor.ts'
 import { LogGcDriver, type StoreLogGcOptions } from './log-gc-driver.ts'
-import { checkLogOwner, probeChange } from './log-owner.ts'
+import { checkLogOwner } from './log-owner.ts'
 import { LogPurger } from './log-purger.ts'
 import { LogWriter } from './log-writer.ts'
 import { MergeDriver } from './merge-driver.ts'
@@ -57,7 +58,6 @@ import { RegionObservers } from './region-observers.ts'
 import { ReplicaLifecycle } from './replica-lifecycle.ts'
 import { recoverInterruptedOperations } from './replica-removal.ts'
 import { ReplicaTable } from './replica-table.ts'
-import { ReplicationFlow } from './replication-flow.ts'
 import { findSnapshotOverlaps } from './snapshot-overlaps.ts'
 import { type DeletedKeys, estimateDeletion, SpaceReclaimer } from './space-reclaimer.ts'
 import { Ticker } from './ticker.ts'
@@ -90,7 +90,8 @@ export class RaftStore {
   readonly #options: RaftStoreOptions
   readonly #applyLoop: ApplyLoop
   readonly #applyScheduler: ApplyScheduler
-  readonly #backlog: ApplyBacklog
+  /** @internal For this package and tests. */
+  readonly health: StoreHealth
   readonly #flow: ReplicationFlow
   readonly #diskSpace: DiskSpaceGuard
   readonly #logGc: LogGcDriver
@@ -170,7 +171,6 @@ export class RaftStore {
         ...deps,
         replicas,
         diskSpace,
-        writer,
         applyLoop: () => this.#applyLoop,
         hasSnapshot: () => this.snapshotCounts.receiving + this.snapshotCounts.applying > 0,
         onFailed,
@@ -192,7 +192,12 @@ export class RaftStore {
       },
       { maxBatchBytes: options.maxApplyBatchBytes },
     )
-    this.#backlog = new ApplyBacklog({ clock, replicas, applyLoop: this.#applyLoop, logGc }, electionTimeoutMs)
+    const canProbe = () => !this.#isStopped && !diskSpace.isLow
+    this.health = new StoreHealth(
+      { clock, writer, applyLoop: this.#applyLoop, flow: this.#flow, canProbe },
+      electionTimeoutMs,
+    )
+    const applyQuota = new ApplyQuota(replicas, logGc)
     const defer = deps.schedule ?? queueMicrotask
     const schedule = (run: () => void) => defer(() => this.#runGuarded(run))
     this.#applyScheduler = new ApplyScheduler(
@@ -278,7 +283,8 @@ export class RaftStore {
       random: deps.random,
       logEngine: deps.logEngine,
       diskSpace,
-      backlog: this.#backlog,
+      applyQuota,
+      health: this.health,
       flow: this.#flow,
       poller: this.#poller,
       applyScheduler: this.#applyScheduler,
@@ -302,7 +308,7 @@ export class RaftStore {
         poller: this.#poller,
         merges: this.#merges,
         logGc,
-        backlog: this.#backlog,
+        applyQuota,
       },
       options,
     )
@@ -322,8 +328,7 @@ export class RaftStore {
     const store = new RaftStore(deps, options, snapshotFiles)
     await store.#recovery.load()
     await store.#lifecycle.load(records)
-    store.#backlog.start()
-    store.#flow.start()
+    store.health.start(store.replicas.values())
     store.#ticker.scheduleNext()
     store.#purger.start()
     store.#spaceReclaimer.start()
@@ -419,11 +424,6 @@ export class RaftStore {
     return this.#hotReads.take(this.replicas.values())
   }
 
-  /** True if the store should get no leaders: it has not caught up since its start, or it applies entries too late. */
-  hasBacklog(): boolean {
-    return this.#backlog.isCatchingUp() || this.#backlog.isLong || this.#flow.lagMs > 0
-  }
-
   /** True while the store limits what its leaders send, because its disk cannot keep up. */
   get isOverloaded(): boolean {
     return this.#flow.limits !== undefined
@@ -439,27 +439,9 @@ export class RaftStore {
     return this.replicas.get(regionId)?.followers.limits.admitsWrite === false ? replicationRejection : 'admitted'
   }
 
-  /** Returns how the disk has performed since the last call. */
-  takeDiskSample(): DiskSample {
-    return {
-      logLatencyMs: this.#writer.takeLatencyMs(),
-      logDelayMs: this.#writer.pendingLatencyMs,
-      engineLatencyMs: this.#flow.engineLatencyMs,
-      applyDelayMs: Math.max(this.#applyLoop.delayMs(), this.#flow.lagMs),
-      isCompacting: this.#flow.isCompacting,
-    }
-  }
-
-  /** Starts a write to the Raft log that changes nothing, so that a later sample has its latency. */
-  probeLog(): void {
-    if (this.#isStopped || this.#diskSpace.isLow) return
-    this.#writer.add([probeChange], () => {})
-    this.#writer.flush()
-  }
-
   /** True once every replica that was opened at startup has caught up with a leader. */
   hasCaughtUp(): boolean {
-    return this.#backlog.hasCaughtUp()
+    return this.health.hasRejoined
   }
 
   /** Replaces the limits of the Raft logs. */
@@ -683,6 +665,7 @@ export class RaftStore {
   async #close(): Promise<void> {
     this.#isClosed = true
     this.#ticker.close()
+    this.health.close()
     this.#applyScheduler.close()
     this.#compactor.close()
     this.#purger.close()
@@ -709,6 +692,7 @@ export class RaftStore {
     if (this.#failure !== undefined) return
     this.#failure = error
     this.#stopReplicas()
+    this.health.close()
     void this.#flow.close()
     this.#applyLoop.flush()
     if (error instanceof RaftstoreError && error.code === 'RAFTSTORE_OUTDATED_DIRECTORY') {

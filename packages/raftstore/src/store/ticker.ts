@@ -12,7 +12,7 @@ export interface TickerDeps {
   readonly poller: RaftPoller
   readonly merges: MergeDriver
   readonly logGc: LogGcDriver
-  readonly backlog: { update(): void }
+  readonly applyQuota: { update(): void }
   readonly isStopped: () => boolean
 }
 
@@ -22,7 +22,7 @@ export class Ticker {
   readonly #options: RaftStoreOptions
   readonly #slots: TickSlots
   #logGcAt: Instant
-  #backlogCheckDue: Instant = 0
+  #quotaUpdateDue: Instant = 0
   #mergeCheckDue: Instant
   #timer: Timer | undefined
   #isClosed = false
@@ -67,11 +67,11 @@ export class Ticker {
   }
 
   #runPeriodicChecks(now: Instant): void {
-    const { replicas, merges, logGc, backlog } = this.#deps
+    const { replicas, merges, logGc, applyQuota } = this.#deps
     const { merge, baseTickMs } = this.#options
-    if (now >= this.#backlogCheckDue) {
-      this.#backlogCheckDue = now + baseTickMs / 2
-      backlog.update()
+    if (now >= this.#quotaUpdateDue) {
+      this.#quotaUpdateDue = now + baseTickMs / 2
+      applyQuota.update()
     }
     if (now >= this.#logGcAt + logGc.options.intervalMs) {
       this.#logGcAt = now

@@ -13,7 +13,6 @@ import {
 import type { KvFlow, RaftKv } from '../raft-kv.ts'
 import { DiskMonitor, type DiskMonitorDeps } from './disk-monitor.ts'
 import { queriesSince } from './query-counter.ts'
-import { StoreHealth } from './store-health.ts'
 import { createStoreMetrics, type StoreMetrics } from './store-metrics.ts'
 
 /** The dependencies of a {@link StoreHeartbeater}. The caller owns all of them. */
@@ -59,13 +58,13 @@ export class StoreHeartbeater {
   readonly #deps: StoreHeartbeaterDeps
   readonly #options: StoreHeartbeaterOptions
   readonly #metrics: StoreMetrics
-  #health: StoreHealth | undefined
+  #loopDelay: LoopDelayMonitor | undefined
   readonly #timers = new Set<Timer>()
   /** In-flight disk and engine operations, which `close` waits for. */
   readonly #running = new Set<Promise<unknown>>()
   readonly #disk: DiskMonitor
   /** What the last heartbeat said. PD must hear of a change at once, because it decides where leaders may go. */
-  #reported = { isDiskLow: false, hasBacklog: false }
+  #reported = { isDiskLow: false, takesLeaders: true }
   #reportedFlow: KvFlow = { bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0, queries: {} }
   #intervalStart: number
   /** The last recovery plan. Its `report` is set once it has been executed. */
@@ -74,7 +73,6 @@ export class StoreHeartbeater {
   #lastStats: StoreStats | undefined
   /** The state of `reportNow`. `outdated`: it was called again while its heartbeat was in flight. */
   #extraReport: 'none' | 'in-flight' | 'outdated' = 'none'
-  #isShuttingDown = false
   #isClosed = false
 
   constructor(deps: StoreHeartbeaterDeps, options: StoreHeartbeaterOptions) {
@@ -92,10 +90,8 @@ export class StoreHeartbeater {
 
   /** Resolves after the first disk check and the first heartbeat, then repeats both periodically. */
   async start(): Promise<void> {
-    this.#health = new StoreHealth(
-      { ...this.#deps, loopDelay: this.#deps.openLoopDelay?.(), onChanged: () => this.reportNow() },
-      this.#options,
-    )
+    this.#loopDelay = this.#deps.openLoopDelay?.()
+    this.#deps.store.health.onStatsChanged = () => this.reportNow()
     await this.#disk.check()
     await this.#sendHeartbeat()
     void this.#deps.store.failed.then((error) => this.#reportFailure(error))
@@ -122,7 +118,7 @@ export class StoreHeartbeater {
    * shutdown. Does not wait for the response, because PD may be unreachable.
    */
   reportShutdown(): void {
-    this.#isShuttingDown = true
+    this.#deps.store.health.markStopping()
     this.#sendHeartbeat().catch(() => {})
   }
 
@@ -157,7 +153,7 @@ export class StoreHeartbeater {
   async close(): Promise<void> {
     this.#isClosed = true
     for (const timer of this.#timers) timer.cancel()
-    this.#health?.close()
+    this.#loopDelay?.close()
     await Promise.allSettled([...this.#running, this.#disk.close()])
   }
 
@@ -184,8 +180,27 @@ export class StoreHeartbeater {
 
   async #check(): Promise<void> {
     await this.#disk.check()
-    const { isDiskLow, hasBacklog } = this.#reported
-    if (isDiskLow !== this.#disk.isLow || hasBacklog !== this.#deps.store.hasBacklog()) this.reportNow()
+    const { isDiskLow, takesLeaders } = this.#reported
+    if (isDiskLow !== this.#disk.isLow || takesLeaders !== this.#takesLeaders) this.reportNow()
+  }
+
+  get #takesLeaders(): boolean {
+    return this.#deps.store.health.state === 'normal'
+  }
+
+  /** A store is busy if it takes no leaders, or if its log or its event loop has stalled for an election timeout. */
+  #takeHealthStats(): Pick<StoreStats, 'isBusy'> {
+    const { store } = this.#deps
+    const { longestWriteMs, ...diskStats } = store.health.stats.take()
+    const delays = this.#loopDelay?.take()
+    const commitLatencyMs = store.takeCommitLatencyMs()
+    const hasStalled = Math.max(longestWriteMs, delays?.maxMs ?? 0) >= this.#options.electionTimeoutMs
+    return {
+      ...diskStats,
+      isBusy: !this.#reported.takesLeaders || hasStalled,
+      ...(commitLatencyMs === undefined ? {} : { commitLatencyMs }),
+      ...(delays === undefined ? {} : { loopDelayMs: delays.p99Ms }),
+    }
   }
 
   async #sendHeartbeat(): Promise<void> {
@@ -199,11 +214,9 @@ export class StoreHeartbeater {
     const usedBytes = await this.#track(this.#usedBytes())
     if (this.#isClosed || store.failure !== undefined) return
 
-    const health = this.#health?.takeStats()
     const views = store.views()
     const { space, isLow: isDiskLow } = this.#disk
-    const hasBacklog = store.hasBacklog()
-    this.#reported = { isDiskLow, hasBacklog }
+    this.#reported = { isDiskLow, takesLeaders: this.#takesLeaders }
     const stats: StoreStats = {
       ...this.#deps.extraStats?.(),
       storeId: store.storeId,
@@ -227,8 +240,7 @@ export class StoreHeartbeater {
       heartbeatIntervalMs: this.#options.heartbeatIntervalMs,
       unixMs: this.#deps.clock.unixMs(),
       hotReads: store.takeHotReads(),
-      ...health,
-      isBusy: this.#isShuttingDown || hasBacklog || (health?.isBusy ?? false),
+      ...this.#takeHealthStats(),
     }
 
     this.#lastStats = stats

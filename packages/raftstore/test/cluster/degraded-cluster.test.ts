@@ -173,7 +173,7 @@ describe('a replica with a backlog to apply', () => {
     const s = await startWithBacklog()
     await s.run(500)
     expect(s.leader().pendingPeers).toMatchObject([{ id: 103 }])
-    await s.until(() => !s.on(3).store.hasBacklog())
+    await s.until(() => s.on(3).store.health.state === 'normal')
     expect(await s.value(3, 'a79')).toBeDefined()
     await s.until(() => s.leader().pendingPeers.length === 0)
     await s.end()
@@ -198,7 +198,8 @@ it('a restarted store that hears from no leader has no backlog, but has not caug
   await s.cluster.startStore(3)
   await s.run(3 * electionMs)
   const { store } = s.on(3)
-  expect([store.hasBacklog(), store.hasCaughtUp()]).toEqual([false, false])
+  expect(store.health.state).toBe('normal')
+  expect(store.hasCaughtUp()).toBe(false)
 
   s.cluster.network.isLost = () => false
   await s.until(() => store.hasCaughtUp())
@@ -214,7 +215,7 @@ it('a leader whose store applies far too slowly passes the leadership on', async
       .kv.write({ regionId: 1 }, [change])
       .catch(() => {})
   await s.until(() => !s.replica(1)!.isLeader)
-  expect(s.on(1).store.hasBacklog()).toBe(true)
+  expect(s.on(1).store.health.state).toBe('backlogged')
   await s.end()
 })
 
@@ -302,7 +303,7 @@ it('a follower is current again after an unsafe recovery has shortened the log',
   const lag = new ApplyLag()
   lag.onLeaderMessage(1000, 500, 0)
   lag.onLeaderMessage(501, 501, 60_000)
-  expect(lag.isBehind(60_000)).toBe(false)
+  expect(lag.state(60_000)).toBe('current')
 })
 
 describe('a follower whose disk is nearly full', () => {

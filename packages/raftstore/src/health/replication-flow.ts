@@ -1,23 +1,13 @@
-import {
-  type Clock,
-  type Instant,
-  type KeyChange,
-  KiB,
-  type KvEngine,
-  type Random,
-  sleep,
-  type Timer,
-} from '@stratakv/core'
+import { type Clock, type Instant, type KeyChange, KiB, type KvEngine, type Random, sleep } from '@stratakv/core'
 import type { ApplyRatePolicy, WriteRateLimiter } from '@stratakv/flow-control/internal'
 import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import { probeKey } from '../keys.ts'
-import type { StoreFlow } from '../replica/replica-options.ts'
-import { type ReplicationBacklog, type ReplicationLimits, ReplicationPolicy } from '../replication-policy.ts'
 import type { SnapshotWriter } from '../snapshot/apply-snapshot.ts'
-import { writeWaitPerTimerWait } from '../worker/store-health.ts'
-import type { ApplyLoop, ApplyPacer } from './apply-loop.ts'
-import type { RaftStoreDeps } from './raft-store-options.ts'
-import type { ReplicaTable } from './replica-table.ts'
+import type { ApplyLoop, ApplyPacer } from '../store/apply-loop.ts'
+import type { RaftStoreDeps } from '../store/raft-store-options.ts'
+import type { ReplicaTable } from '../store/replica-table.ts'
+import { type DiskSample, sampleIntervalMs } from './disk-sample.ts'
+import { type ReplicationBacklog, type ReplicationLimits, ReplicationPolicy } from './replication-policy.ts'
 
 export interface ReplicationFlowDeps extends Pick<RaftStoreDeps, 'applyRate'> {
   readonly clock: Clock
@@ -25,7 +15,6 @@ export interface ReplicationFlowDeps extends Pick<RaftStoreDeps, 'applyRate'> {
   readonly engine: KvEngine
   readonly replicas: ReplicaTable
   readonly diskSpace: Pick<DiskSpaceGuard, 'isLow'>
-  readonly writer: { readonly delayMs: number }
   readonly applyLoop: () => Pick<ApplyLoop, 'delayMs' | 'batchAgeMs'>
   /** True while the store receives or applies a snapshot. */
   readonly hasSnapshot: () => boolean
@@ -38,15 +27,14 @@ export interface ReplicationFlowOptions {
   readonly maxLogBytes: number
 }
 
-const observationIntervalMs = 250
 const averagedObservations = 8
 const minWindowBytes = KiB(256)
 
 /**
- * Runs the flow control of replication for a store: it measures the store for the policies, and holds
+ * Runs the flow control of replication for a store: it passes the samples of its disk to the policies, and holds
  * their decisions. Replicas send `limits` to their leaders, and the apply loop and snapshots keep to `waitMs`.
  */
-export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
+export class ReplicationFlow implements ApplyPacer, SnapshotWriter {
   /** `storage.flow-control.enable`. A change takes effect with the next observation. */
   isEnabled = true
   readonly #deps: ReplicationFlowDeps
@@ -64,7 +52,6 @@ export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
   #engineWaitMs = 0
   #snapshotBatch: { readonly bytes: number; readonly startedAt: Instant } | undefined
   #probe: Promise<void> | undefined
-  #timer: Timer | undefined
 
   constructor(deps: ReplicationFlowDeps, options: ReplicationFlowOptions) {
     this.#deps = deps
@@ -74,10 +61,12 @@ export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
     this.#limiter = deps.applyRate?.limiter ?? { bytesPerSecond: Number.POSITIVE_INFINITY, waitMs: 0, consume() {} }
   }
 
+  /** Set while the store is overloaded. */
   get limits(): ReplicationLimits | undefined {
     return this.#limits
   }
 
+  /** An overloaded store takes one snapshot at a time. */
   get defersSnapshots(): boolean {
     return this.#limits !== undefined && this.#deps.hasSnapshot()
   }
@@ -104,7 +93,7 @@ export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
 
   /** The next observation may raise the rate, so no wait goes beyond it. */
   get waitMs(): number {
-    return Math.min(Math.ceil(this.#limiter.waitMs), observationIntervalMs)
+    return Math.min(Math.ceil(this.#limiter.waitMs), sampleIntervalMs)
   }
 
   charge(bytes: number): void {
@@ -126,7 +115,8 @@ export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
     const { clock, engine } = this.#deps
     this.#snapshotBatch = { bytes, startedAt: clock.now() }
     try {
-      // Entries could use up the rate for ever, so the batch waits only as long as it would with half of it.
+      // The batch waits for the limiter, but no longer than twice its size takes at the current rate. Entries share the
+      // limiter, and could otherwise keep it waiting for ever.
       this.charge(bytes)
       for (let leftBytes = 2 * bytes; leftBytes > 0 && this.waitMs > 0; ) {
         const { waitMs } = this
@@ -140,33 +130,25 @@ export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
     }
   }
 
-  start(): void {
-    const dueAt = this.#deps.clock.now() + observationIntervalMs
-    this.#timer = this.#deps.clock.after(observationIntervalMs, () => {
-      this.start()
-      this.#observe(dueAt)
-    })
-  }
-
   /** Lifts the limits at once, and resolves when no probe is in flight. */
   async close(): Promise<void> {
-    this.#timer?.cancel()
     this.#limiter.bytesPerSecond = Number.POSITIVE_INFINITY
     await this.#probe
   }
 
-  #observe(dueAt: Instant): void {
-    const { clock, writer, applyLoop, diskSpace, hasSnapshot } = this.#deps
-    const now = clock.now()
-    const engineWaitMs = this.engineLatencyMs - writeWaitPerTimerWait * Math.max(0, now - dueAt)
+  observe(sample: DiskSample): void {
+    const { diskSpace, hasSnapshot } = this.#deps
+    const { now } = sample
+    const engineWaitMs = sample.engineLatencyMs - sample.loopWaitMs
     this.#engineWaitMs += (engineWaitMs - this.#engineWaitMs) / averagedObservations
-    // A store that is only short of CPU would fall further behind with windows, which cost round trips.
-    const applyDelayMs = this.#limits !== undefined || this.#engineWaitMs > 0 ? applyLoop().delayMs() : 0
+    // A wait to be applied starts an overload only if the engine is slower than the event loop explains. A store that is
+    // short of CPU would fall further behind with windows, which cost round trips.
+    const applyDelayMs = this.#limits !== undefined || this.#engineWaitMs > 0 ? sample.applyDelayMs : 0
 
     const limits = this.#policy.observe({
       now,
       appliedBytes: this.#appliedBytes,
-      delayMs: Math.max(writer.delayMs, applyDelayMs, this.#snapshotDelayMs),
+      delayMs: Math.max(sample.logDelayMs, applyDelayMs, this.#snapshotDelayMs),
       backlog: () => this.#measureBacklog(),
     })
     this.#limits = this.isEnabled ? limits : undefined
@@ -208,7 +190,7 @@ export class ReplicationFlow implements StoreFlow, ApplyPacer, SnapshotWriter {
       if (region.peers.length === 1 || !peerTracker.hasLiveLeader(this.#options.electionTimeoutMs)) continue
       const bytes = log.bytesBetween(progress.applied.index, log.lastIndex())
       if (bytes > 0) regionBytes.push(bytes)
-      if (replica.isLeader || !replica.isBehind) continue
+      if (replica.isLeader || replica.status.state === 'current') continue
       isBehind = true
       this.#lagMs = Math.max(this.#lagMs, replica.status.lagMs)
     }

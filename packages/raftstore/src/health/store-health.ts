@@ -1,0 +1,151 @@
+import type { Clock, Instant, Timer } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
+import type { ApplyDelegate } from '../apply/apply-entry.ts'
+import { maxApplyLagMs } from '../replica/apply-lag.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { ApplyLoop } from '../store/apply-loop.ts'
+import { probeChange } from '../store/log-owner.ts'
+import type { LogWriter } from '../store/log-writer.ts'
+import { type DiskSample, sampleIntervalMs } from './disk-sample.ts'
+import { DiskStats } from './disk-stats.ts'
+import type { ReplicationFlow } from './replication-flow.ts'
+
+// Whether a store is fit to lead and to follow. docs/reference/slow-stores.md has the rules for operators.
+//
+// `StoreHealth` samples the disk, and nothing else does. Three decisions follow from the samples:
+// - May the store get leaders? Only in the `StoreState` normal.
+// - How much may its leaders send it? `ReplicationPolicy` sets windows while the disk is overloaded. Each follower
+//   reports them, with its `FollowerState`, and its leader's `Followers` keep to them.
+// - Is the disk slower than the others? `DiskStats` go to PD, whose `SlowStoreDetector` compares them.
+
+/**
+ * The first of these that applies:
+ * - `stopping`: the store is shutting down. This state is final.
+ * - `catching-up`: a replica that was opened at startup has not been current since. One without a leader counts only for
+ *   the first election timeout, because it has nothing to catch up with. (TiKV 7.5: `busy_on_apply`, tikv/tikv#15874.)
+ * - `backlogged`: entries wait so long, here or because of flow control, that a new leader could not serve reads.
+ * - `normal`.
+ */
+export type StoreState = 'stopping' | 'catching-up' | 'backlogged' | 'normal'
+
+export interface StoreHealthDeps {
+  readonly clock: Clock
+  readonly writer: LogWriter
+  readonly applyLoop: Pick<ApplyLoop, 'delayMs'>
+  readonly flow: ReplicationFlow
+  /** False while the store must not write to its log. */
+  readonly canProbe: () => boolean
+}
+
+/** A write waits for up to two rounds of a busy event loop, and a timer for half a round on average. */
+const writeWaitPerTimerWait = 4
+/** For this long after a restart, a backlog is what the store has missed, and is not reported as a slow disk. */
+const maxCatchUpMs = 60_000
+
+/** Samples a store's disk, and owns its {@link StoreState}. */
+export class StoreHealth {
+  readonly stats = new DiskStats()
+  /** Called when PD should get `stats` without waiting for the next heartbeat. */
+  onStatsChanged = () => {}
+  readonly #deps: StoreHealthDeps
+  readonly #electionTimeoutMs: number
+  #state: StoreState = 'catching-up'
+  #startedAt: Instant = 0
+  /** The replicas that were opened at startup, and have not been current since. */
+  #catchingUp: readonly Replica[] = []
+  #lastApplyDelayMs = 0
+  #timer: Timer | undefined
+
+  constructor(deps: StoreHealthDeps, electionTimeoutMs: number) {
+    this.#deps = deps
+    this.#electionTimeoutMs = electionTimeoutMs
+  }
+
+  /** Must be called with the replicas that have been loaded. */
+  start(replicas: Iterable<Replica>): void {
+    assert(this.#timer === undefined, 'a store starts only once')
+    this.#startedAt = this.#deps.clock.now()
+    this.#catchingUp = [...replicas]
+    this.#schedule()
+  }
+
+  get state(): StoreState {
+    if (this.#state !== 'stopping') this.#enter(this.#currentState())
+    return this.#state
+  }
+
+  markStopping(): void {
+    this.#enter('stopping')
+  }
+
+  /** True once every replica that was opened at startup has been current, which takes a leader. */
+  get hasRejoined(): boolean {
+    this.#catchingUp = this.#catchingUp.filter(({ stopped, status }) => !stopped && status.state !== 'current')
+    return this.#catchingUp.length === 0
+  }
+
+  /** True if an entry of this replica has waited for an election timeout to be applied. */
+  isStuck(target: ApplyDelegate): boolean {
+    // The last sample spares a healthy store the search for each region.
+    const limitMs = this.#electionTimeoutMs
+    return this.#lastApplyDelayMs > limitMs && this.#deps.applyLoop.delayMs(target) > limitMs
+  }
+
+  close(): void {
+    this.#timer?.cancel()
+  }
+
+  #currentState(): StoreState {
+    const { clock, applyLoop, flow } = this.#deps
+    const timeoutMs = this.#electionTimeoutMs
+    const isStarting = clock.now() - this.#startedAt < timeoutMs
+    const hasLeader = ({ peerTracker }: Replica) => peerTracker.hasLiveLeader(timeoutMs)
+    if (!this.hasRejoined && (isStarting || this.#catchingUp.some(hasLeader))) return 'catching-up'
+    return applyLoop.delayMs() > maxApplyLagMs || flow.lagMs > 0 ? 'backlogged' : 'normal'
+  }
+
+  #enter(state: StoreState): void {
+    assert(this.#state !== 'stopping' || state === 'stopping', 'a store that is stopping does not resume')
+    assert(state !== 'catching-up' || this.#catchingUp.length > 0, 'a store that has rejoined does not catch up again')
+    this.#state = state
+  }
+
+  #schedule(): void {
+    const { clock } = this.#deps
+    const dueAt = clock.now() + sampleIntervalMs
+    this.#timer = clock.after(sampleIntervalMs, () => {
+      this.#schedule()
+      this.#observe(this.#takeSample(dueAt))
+    })
+  }
+
+  #takeSample(dueAt: Instant): DiskSample {
+    const { clock, writer, applyLoop, flow } = this.#deps
+    const now = clock.now()
+    return {
+      now,
+      loopWaitMs: writeWaitPerTimerWait * Math.max(0, now - dueAt),
+      logLatencyMs: writer.takeLatencyMs(),
+      pendingLogLatencyMs: writer.pendingLatencyMs,
+      logDelayMs: writer.delayMs,
+      engineLatencyMs: flow.engineLatencyMs,
+      applyDelayMs: applyLoop.delayMs(),
+    }
+  }
+
+  #observe(sample: DiskSample): void {
+    const { flow, writer, canProbe } = this.#deps
+    this.#lastApplyDelayMs = sample.applyDelayMs
+    flow.observe(sample)
+
+    // An entry that flow control keeps at its leader waits for this disk too.
+    const delayMs = Math.max(sample.applyDelayMs, flow.lagMs)
+    const isMissedLog = delayMs > 0 && sample.now - this.#startedAt < maxCatchUpMs && !this.hasRejoined
+    this.stats.add({ ...sample, applyDelayMs: isMissedLog ? 0 : delayMs }, flow.isCompacting)
+    if (this.stats.hasChanged) this.onStatsChanged()
+    if (this.stats.needsProbe && canProbe()) {
+      writer.add([probeChange], () => {})
+      writer.flush()
+    }
+  }
+}
