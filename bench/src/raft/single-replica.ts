@@ -145,7 +145,7 @@ async function openRaft(directory: string): Promise<Variant> {
       clock,
       random: systemRandom(),
       checksum: createChecksum(),
-      transport: { send() {}, sendSnapshot() {} },
+      transport: { send() {}, sendLiveness() {}, sendSnapshot() {} },
       schedule: (task) => setImmediate(task),
     },
     raftStoreOptions(configSchema().complete({}), { storeId, snapshotDirectory: `${directory}-snap` }),

@@ -19,7 +19,7 @@ export function isTransferCampaign({ context }: Message): boolean {
   return context.length === transferContext.length && context.every((byte, at) => byte === transferContext[at])
 }
 
-/** Starts a campaign, unless this node is already the leader or is not promotable. */
+/** Starts a campaign, unless this node is already the leader, is not promotable, or holds its vote. */
 export function startElection(core: RaftCore, campaign: CampaignType): void {
   if (core.role === 'leader') {
     core.debug(() => `${core.name} ignoring MsgHup because already leader`)
@@ -27,6 +27,10 @@ export function startElection(core: RaftCore, campaign: CampaignType): void {
   }
   if (!core.isPromotable) {
     core.logAt('warn', () => `${core.name} is unpromotable and can not campaign`)
+    return
+  }
+  if (campaign !== 'transfer' && !core.voteHold.allowsCampaign) {
+    core.info(() => `${core.name} cannot campaign at term ${core.term} since a lease may not have ended`)
     return
   }
   if (hasUnappliedConfChange(core)) {

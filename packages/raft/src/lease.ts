@@ -1,21 +1,33 @@
 import type { Instant, Term } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 
+/** A point in time on both clocks of a machine. */
+export interface ClockReading {
+  /** `Clock.now()`. */
+  readonly at: Instant
+  /** `Clock.unixMs()`. */
+  readonly unixMs: number
+}
+
+const never: ClockReading = { at: Number.NEGATIVE_INFINITY, unixMs: Number.NEGATIVE_INFINITY }
+
 /**
- * The leader lease: the period in which a leader may serve reads locally. No other leader can be elected during it,
- * because voters that have received a message from the leader ignore vote requests for an election timeout
- * (check-quorum), which is at least one tick longer than the lease. The lease starts at the send time of the message
- * that a quorum acknowledged. (Raft dissertation, section 6.4.1.)
+ * The leader lease: the period in which a leader may serve reads locally. It starts at the send time of a message that a
+ * quorum has acknowledged. No other leader can be elected during it, because each of those voters has a {@link VoteHold}.
+ * (Raft dissertation, section 6.4.1.)
  *
- * A leader transfer breaks that guarantee, because `timeout-now` makes a voter campaign immediately and may arrive
- * late. After sending `timeout-now`, the leader therefore has no lease for the rest of the term.
+ * It ends when its duration has passed on either clock, because the monotonic clock can stop while a machine is
+ * suspended (tikv/tikv#964).
  */
 export class Lease {
   readonly #durationMs: number
-  #expiresAt: Instant = Number.NEGATIVE_INFINITY
+  #start = never
   #term: Term = 0
   #revokedTerm: Term = 0
+  /** A lease that starts at or before `at` lasts only for `durationMs`. */
+  #limit = { at: Number.NEGATIVE_INFINITY, durationMs: 0 }
 
+  /** @throws InvalidArgumentError */
   constructor(durationMs: number) {
     checkArgument('durationMs', durationMs, is.anyNumber)
     this.#durationMs = durationMs
@@ -23,31 +35,51 @@ export class Lease {
 
   /**
    * Extends the lease. Call this when a quorum has acknowledged a message that the leader of `term` sent at `sentAt` or
-   * later.
+   * later. Both clocks must have been read before the message was sent.
    */
-  renew(term: Term, sentAt: Instant): void {
+  renew(term: Term, sentAt: ClockReading): void {
     if (term === this.#revokedTerm) return
-    if (term !== this.#term) this.#expiresAt = Number.NEGATIVE_INFINITY
+    if (term !== this.#term || sentAt.at >= this.#start.at) this.#start = sentAt
     this.#term = term
-    this.#expiresAt = Math.max(this.#expiresAt, sentAt + this.#durationMs)
   }
 
-  /** Disables the lease for the rest of `term`, because of a leader transfer. */
+  /**
+   * Shortens the current lease, and any that a message sent until `now` will start. Call it for each response from a voter
+   * that holds its vote for less than the lease's duration, before Raft steps the response.
+   */
+  limit(durationMs: number, now: Instant): void {
+    if (durationMs >= this.#durationMs) return
+    const isEarlierLimitInUse = now - this.#limit.at < this.#durationMs
+    this.#limit = {
+      at: now,
+      durationMs: isEarlierLimitInUse ? Math.min(durationMs, this.#limit.durationMs) : durationMs,
+    }
+  }
+
+  /**
+   * Disables the lease for the rest of `term`. Call it before sending `timeout-now`, which starts an election that no
+   * hold delays, and may arrive at any later time.
+   */
   revoke(term: Term): void {
     this.#revokedTerm = term
     this.expire()
   }
 
   expire(): void {
-    this.#expiresAt = Number.NEGATIVE_INFINITY
+    this.#start = never
   }
 
-  isValid(term: Term, now: Instant): boolean {
-    return term === this.#term && now < this.#expiresAt
+  isValid(term: Term, now: ClockReading): boolean {
+    const elapsedMs = Math.max(now.at - this.#start.at, now.unixMs - this.#start.unixMs)
+    return term === this.#term && elapsedMs < this.#currentDurationMs
   }
 
   /** True in the last quarter of the lease, when a read should trigger its renewal. */
   needsRenewal(now: Instant): boolean {
-    return now >= this.#expiresAt - this.#durationMs / 4
+    return now - this.#start.at >= (3 / 4) * this.#currentDurationMs
+  }
+
+  get #currentDurationMs(): number {
+    return this.#start.at <= this.#limit.at ? this.#limit.durationMs : this.#durationMs
   }
 }

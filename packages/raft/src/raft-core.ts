@@ -14,10 +14,9 @@ import { Inflights } from './progress/inflights.ts'
 import { Progress } from './progress/progress.ts'
 import { isVoter, type JointVoters, jointCommittedIndex, jointVoteResult } from './quorum/joint.ts'
 import type { VoteResult } from './quorum/majority.ts'
-import type { SanitizedRaftOptions } from './raft-options.ts'
+import type { RaftDeps, SanitizedRaftOptions } from './raft-options.ts'
 import { ReadIndexQueue } from './read-index-queue.ts'
 import type { RaftRole } from './role.ts'
-import type { RaftStorage } from './storage.ts'
 
 /** The result of a ReadIndex request: the state machine may serve the read once the entry at `index` is applied. */
 export interface ReadState {
@@ -27,6 +26,7 @@ export interface ReadState {
 }
 
 const noBytes = new Uint8Array(0)
+const noHold = { allowsVote: true, allowsCampaign: true }
 
 /**
  * The state of a Raft node and its basic transitions. The protocol logic for each role is in a separate file in this
@@ -41,6 +41,7 @@ export class RaftCore {
   readonly options: SanitizedRaftOptions
   readonly log: RaftLog
   readonly confChangeCodec: ConfChangeCodec
+  readonly voteHold: NonNullable<RaftDeps['voteHold']>
   readonly #random: Random
   term: Term = 0
   vote: NodeId = 0
@@ -81,15 +82,13 @@ export class RaftCore {
   messagesAfterAppend: Message[] = []
   readStates: ReadState[] = []
 
-  constructor(
-    options: SanitizedRaftOptions,
-    { storage, confChangeCodec, random }: { storage: RaftStorage; confChangeCodec: ConfChangeCodec; random: Random },
-  ) {
+  constructor(options: SanitizedRaftOptions, { storage, confChangeCodec, random, voteHold = noHold }: RaftDeps) {
     const { id, logger, maxApplyingBytes } = options
     this.id = id
     this.options = options
     this.needsSnapshot = options.needsSnapshot
     this.confChangeCodec = confChangeCodec
+    this.voteHold = voteHold
     this.#random = random
     this.log = new RaftLog({ storage, logger, maxApplyingBytes })
     this.members = { membership: emptyMembership, progress: new Map() }

@@ -4,9 +4,12 @@ import { type ConfChangeCodec, confChangeCodecCheck } from './conf-change.ts'
 import type { NodeId } from './conf-state.ts'
 import { noopRaftLogger, type RaftLogger, raftLoggerCheck } from './logger.ts'
 import { type RaftStorage, raftStorageCheck } from './storage.ts'
+import type { VoteHold } from './vote-hold.ts'
 
 /** The dependencies that the application supplies to a node. */
 export interface RaftDeps {
+  /** Protects the leader's `Lease`, whatever the ticks and the other nodes' options. Default: none. */
+  readonly voteHold?: Pick<VoteHold, 'allowsVote' | 'allowsCampaign'> | undefined
   readonly storage: RaftStorage
   readonly confChangeCodec: ConfChangeCodec
   /** Randomizes the election timeouts, so that nodes rarely campaign at the same time. */
@@ -148,6 +151,7 @@ export const raftDepsCheck = is.object<RaftDeps>({
   confChangeCodec: confChangeCodecCheck,
   random: is.random,
   logger: is.optional(raftLoggerCheck),
+  voteHold: is.optional(is.having({ allowsVote: is.boolean, allowsCampaign: is.boolean })),
 })
 export const raftOptionsCheck = is.object<RaftOptions>({
   id: is.integer(1),

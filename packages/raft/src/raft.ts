@@ -23,10 +23,10 @@ import { type RaftDeps, type RaftOptions, sanitizeRaftOptions } from './raft-opt
 export class Raft {
   readonly core: RaftCore
 
-  constructor({ storage, confChangeCodec, random, logger }: RaftDeps, options: RaftOptions) {
-    const core = new RaftCore(sanitizeRaftOptions(options, logger), { storage, confChangeCodec, random })
+  constructor(deps: RaftDeps, options: RaftOptions) {
+    const core = new RaftCore(sanitizeRaftOptions(options, deps.logger), deps)
     this.core = core
-    const { hardState, confState } = storage.initialState()
+    const { hardState, confState } = deps.storage.initialState()
     const { log } = core
     switchToConfig(core, core.changer.restore(confState))
     const { term, vote, commit } = hardState
@@ -49,7 +49,7 @@ export class Raft {
     const { core } = this
     core.electionElapsed++
     if (core.role !== 'leader') {
-      if (core.electionElapsed < core.electionTimeout || !core.isPromotable) {
+      if (core.electionElapsed < core.electionTimeout || !core.isPromotable || !core.voteHold.allowsCampaign) {
         if (core.role === 'pre-candidate') resendPreVote(core)
         return
       }
@@ -80,6 +80,11 @@ export class Raft {
   /** @throws RAFT_PROPOSAL_DROPPED */
   step(message: Message): void {
     const { core } = this
+    const isVoteRequest = message.type === 'vote' || message.type === 'pre-vote'
+    if (isVoteRequest && message.term >= core.term && !core.voteHold.allowsVote && !isTransferCampaign(message)) {
+      core.info(() => `${formatVote(core, message, 'ignored')}: a lease that it has backed may not have ended`)
+      return
+    }
     if (message.term > core.term && !this.#handleHigherTerm(message)) return
     if (message.term < core.term && message.term > 0) {
       this.#handleLowerTerm(message)

@@ -16,6 +16,8 @@
 export type { CommandBody, PeerConfChange, RegionCommand, SplitRequest } from './command/region-command.ts'
 export { DiskSpaceGuard, type DiskSpaceGuardOptions } from './disk-space-guard.ts'
 export { StoreRemovedError } from './errors.ts'
+export type { Liveness } from './health/failure-detector.ts'
+export type { StoreState } from './health/store-health.ts'
 export {
   applyStateKey,
   dataEndKey,
@@ -30,7 +32,7 @@ export {
 } from './keys.ts'
 export { findLostLogs, type LostLog, type OfflineStore, resetLostLog } from './lost-log.ts'
 export { dataSnapshot, type LogReplay, replayLogs } from './offline-replay.ts'
-export type { ExtraMessageKind, PeerMessage, PeerTransport } from './peer-message.ts'
+export type { ExtraMessageKind, LivenessReport, PeerMessage, PeerTransport } from './peer-message.ts'
 export { type KvFlow, RaftKv, type RaftKvDeps, type RaftKvOptions } from './raft-kv.ts'
 export { RaftstoreError } from './raftstore-error.ts'
 export { loadRegions } from './region-records.ts'

@@ -1,7 +1,8 @@
-import type { LogIndex, Peer, Region, RegionEpoch, RegionId } from '@stratakv/core'
+import type { LogIndex, Peer, Region, RegionEpoch, RegionId, StoreId } from '@stratakv/core'
 import type { Message } from '@stratakv/raft'
 import type { DiskUsage } from './disk-space-guard.ts'
 import type { ReplicationLimits } from './health/replication-policy.ts'
+import type { StoreState } from './health/store-health.ts'
 
 /** What a peer says about itself in its Raft messages. */
 export interface PeerStatus {
@@ -18,6 +19,8 @@ export interface PeerStatus {
   readonly limits: ReplicationLimits | undefined
   /** True while the peer, or its overloaded store, is busy with a snapshot. */
   readonly defersSnapshots: boolean
+  /** The lease duration of the peer's store, at least 1; `undefined` from a store of version 0.2.0. */
+  readonly leaseMs: number | undefined
 }
 
 /** The status of a peer that does not report one. */
@@ -29,6 +32,7 @@ export const unknownStatus: PeerStatus = {
   isLogTooLong: false,
   limits: undefined,
   defersSnapshots: false,
+  leaseMs: undefined,
 }
 
 /** A message from one peer of a region to another (raft_serverpb.RaftMessage). */
@@ -69,12 +73,23 @@ export interface PeerMessage {
  */
 export type ExtraMessageKind = 'wake-up' | 'hibernate-request' | 'hibernate-response' | 'stale-peer-response'
 
+/** What a store sends, several times per failure timeout, to each store with which it shares a region. */
+export interface LivenessReport {
+  readonly from: StoreId
+  readonly to: StoreId
+  readonly state: StoreState
+  /** The stores from which the sender has received nothing for its failure timeout. */
+  readonly silentStoreIds: readonly StoreId[]
+}
+
 /**
- * Sends messages to other stores. The transport may drop messages, since Raft retransmits them. Neither method may
+ * Sends messages to other stores. The transport may drop messages, since Raft retransmits them. No method may
  * throw or block.
  */
 export interface PeerTransport {
   send(message: PeerMessage): void
+  /** Delivers the report to `RaftStore.receiveLiveness` of the store `report.to`. */
+  sendLiveness(report: LivenessReport): void
   /**
    * Sends a message of type `snapshot` and the region's data. Chunks are read from the engine on demand. Calls `done`
    * exactly once: with `true` when the receiver has persisted the whole snapshot, or with `false` on failure, in which

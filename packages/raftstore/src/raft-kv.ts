@@ -242,10 +242,7 @@ export class RaftKv implements Kv {
 
   #validateLeaderRequest(context: KvContext): Replica {
     const replica = this.#findReplica(context)
-    if (!replica.isLeader) {
-      replica.hibernation.wakeUp()
-      throw new NotLeaderError(context.regionId, replica.leader)
-    }
+    if (!replica.isLeader) throw new NotLeaderError(context.regionId, this.#store.findLeader(replica))
     return this.#checkRequest(replica, context)
   }
 

@@ -15,7 +15,7 @@ function propose(index: number, term: number): void {
   const settle = (error?: Error) => {
     outcomes[`${index}@${term}`] ??= error?.constructor.name ?? 'written'
   }
-  proposals.push({ index, term, proposedAt: 0, command: undefined, onStage: undefined, settle })
+  proposals.push({ index, term, proposedAt: { at: 0, unixMs: 0 }, command: undefined, onStage: undefined, settle })
 }
 
 function apply(index: number, term: number): void {

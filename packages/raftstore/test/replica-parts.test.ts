@@ -43,7 +43,7 @@ it('a replica read waits for its own read index, even if a later read gets a low
   const served: string[] = []
   const [first, second] = ['first', 'second'].map((name) => {
     pending.add({ requestedAt: 0, settle: () => served.push(name) })
-    return pending.takeRequest()
+    return pending.takeRequest({ at: 0, unixMs: 0 })
   })
   pending.onResponse(second!, 10, () => new Error())
   pending.onApplied(10)

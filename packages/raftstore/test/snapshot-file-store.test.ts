@@ -62,7 +62,7 @@ describe('a completely received snapshot', () => {
         onReplaced() {},
         logEngine: createMemoryRaftLog(),
         checksum,
-        transport: { send() {}, sendSnapshot() {} },
+        transport: { send() {}, sendLiveness() {}, sendSnapshot() {} },
         findOverlaps: () => ({ blockers: [], replaced: [] }),
         predatesRemovedSource: () => false,
         onFailed: (error) => failures.push(error),

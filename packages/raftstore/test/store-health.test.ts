@@ -44,7 +44,7 @@ function start({ timerDelayMs = 0, backlogBytes = 0 } = {}) {
     maxLogBytes: MiB(72),
   })
   const deps = { clock: lateClock, writer, applyLoop, flow, canProbe: () => true }
-  const health = new StoreHealth(deps as unknown as StoreHealthDeps, electionTimeoutMs)
+  const health = new StoreHealth(deps as unknown as StoreHealthDeps, { electionTimeoutMs, failureTimeoutMs: 2000 })
   const reports: object[] = []
   health.onStatsChanged = () => reports.push(health.stats.take())
   health.start([follower as unknown as Replica])

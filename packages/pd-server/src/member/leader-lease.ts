@@ -66,7 +66,7 @@ export class LeaderLease {
     const renewal = this.#renewals.find((pending) => pending.sequence === sequence)
     this.#renewals = this.#renewals.filter((pending) => pending.sequence > sequence)
     if (renewal === undefined) return
-    this.#lease.renew(term, renewal.startedAt)
+    this.#lease.renew(term, { at: renewal.startedAt, unixMs: renewal.startedAtUnixMs })
     this.#confirmedAt = renewal.startedAt
     this.#confirmedAtUnixMs = renewal.startedAtUnixMs
   }
@@ -83,7 +83,11 @@ export class LeaderLease {
 
   isValid(term: Term): boolean {
     const now = this.#clock.now()
-    if (!this.#lease.isValid(term, now) || now - this.#confirmedAt >= this.#durationMs) return false
+    if (
+      !this.#lease.isValid(term, { at: now, unixMs: this.#clock.unixMs() }) ||
+      now - this.#confirmedAt >= this.#durationMs
+    )
+      return false
     return this.#clock.unixMs() - this.#confirmedAtUnixMs < this.#durationMs
   }
 }

@@ -19,6 +19,16 @@ export const PeerState = {
 /** A number that is not listed is preserved. */
 export type PeerState = (typeof PeerState)[keyof typeof PeerState]
 
+export const StoreLivenessState = {
+  StoreNormal: 0,
+  StoreCatchingUp: 1,
+  StoreBacklogged: 2,
+  StoreStalled: 3,
+  StoreStopping: 4,
+} as const
+/** A number that is not listed is preserved. */
+export type StoreLivenessState = (typeof StoreLivenessState)[keyof typeof StoreLivenessState]
+
 export const ExtraMessageType = {
   MsgRegionWakeUp: 0,
   MsgWantRollbackMerge: 1,
@@ -976,6 +986,8 @@ export interface RaftMessage {
   spareBytesPerSecond: number
   windowBytes: number
   defersSnapshots: boolean
+  leaseMs: number
+  liveness: StoreLiveness | undefined
 }
 
 export const RaftMessage: MessageDefinition<RaftMessage> = {
@@ -1001,6 +1013,8 @@ export const RaftMessage: MessageDefinition<RaftMessage> = {
     spareBytesPerSecond: init?.spareBytesPerSecond ?? 0,
     windowBytes: init?.windowBytes ?? 0,
     defersSnapshots: init?.defersSnapshots ?? false,
+    leaseMs: init?.leaseMs ?? 0,
+    liveness: init?.liveness,
   }),
   encode: (message) => encodeWith(writeRaftMessage, message),
   decode: (bytes, budget) => decodeWith('raft_serverpb.RaftMessage', readRaftMessage, bytes, budget),
@@ -1008,10 +1022,10 @@ export const RaftMessage: MessageDefinition<RaftMessage> = {
   writeTo: writeRaftMessage,
 }
 
-const RaftMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 101, 102, 103, 104, 105, 106, 107, 108]
+const RaftMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 101, 102, 103, 104, 105, 106, 107, 108, 109, 110]
 
 function readRaftMessage(reader: WireReader, end: number, into?: RaftMessage): RaftMessage {
-  const message: RaftMessage = into ?? { regionId: 0, fromPeer: undefined, toPeer: undefined, message: undefined, regionEpoch: undefined, isTombstone: false, startKey: emptyBytes, endKey: emptyBytes, mergeTarget: undefined, extraMsg: undefined, extraCtx: emptyBytes, diskUsage: 0, appliedIndex: 0, isBehind: false, dropsEntries: false, isLogTooLong: false, bytesPerSecond: 0, spareBytesPerSecond: 0, windowBytes: 0, defersSnapshots: false }
+  const message: RaftMessage = into ?? { regionId: 0, fromPeer: undefined, toPeer: undefined, message: undefined, regionEpoch: undefined, isTombstone: false, startKey: emptyBytes, endKey: emptyBytes, mergeTarget: undefined, extraMsg: undefined, extraCtx: emptyBytes, diskUsage: 0, appliedIndex: 0, isBehind: false, dropsEntries: false, isLogTooLong: false, bytesPerSecond: 0, spareBytesPerSecond: 0, windowBytes: 0, defersSnapshots: false, leaseMs: 0, liveness: undefined }
   while (reader.pos < end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1075,6 +1089,12 @@ function readRaftMessage(reader: WireReader, end: number, into?: RaftMessage): R
       case 864:
         message.defersSnapshots = reader.bool()
         break
+      case 872:
+        message.leaseMs = reader.uint64Number()
+        break
+      case 882:
+        message.liveness = readStoreLiveness(reader, reader.end(), message.liveness)
+        break
       default:
         reader.skip(tag, RaftMessageFields)
     }
@@ -1084,6 +1104,16 @@ function readRaftMessage(reader: WireReader, end: number, into?: RaftMessage): R
 }
 
 function writeRaftMessage(writer: WireWriter, message: RaftMessage): void {
+  if (message.liveness !== undefined) {
+    const mark110 = writer.size
+    writeStoreLiveness(writer, message.liveness)
+    writer.length(mark110)
+    writer.tag(882)
+  }
+  if (message.leaseMs !== 0) {
+    writer.uint64Number(message.leaseMs)
+    writer.tag(872)
+  }
   if (message.defersSnapshots) {
     writer.bool(message.defersSnapshots)
     writer.tag(864)
@@ -1174,6 +1204,64 @@ function writeRaftMessage(writer: WireWriter, message: RaftMessage): void {
   }
   if (message.regionId !== 0) {
     writer.uint64Number(message.regionId)
+    writer.tag1(8)
+  }
+}
+
+export interface StoreLiveness {
+  state: StoreLivenessState
+  silentStoreIds: number[]
+}
+
+export const StoreLiveness: MessageDefinition<StoreLiveness> = {
+  typeName: 'raft_serverpb.StoreLiveness',
+  create: (init) => ({
+    state: init?.state ?? 0,
+    silentStoreIds: init?.silentStoreIds ?? [],
+  }),
+  encode: (message) => encodeWith(writeStoreLiveness, message),
+  decode: (bytes, budget) => decodeWith('raft_serverpb.StoreLiveness', readStoreLiveness, bytes, budget),
+  readFrom: readStoreLiveness,
+  writeTo: writeStoreLiveness,
+}
+
+const StoreLivenessFields: readonly number[] = [1, 2]
+
+function readStoreLiveness(reader: WireReader, end: number, into?: StoreLiveness): StoreLiveness {
+  const message: StoreLiveness = into ?? { state: 0, silentStoreIds: [] }
+  while (reader.pos < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.state = reader.int32() as StoreLivenessState
+        break
+      case 16:
+        message.silentStoreIds.push(reader.uint64Number())
+        break
+      case 18:
+        {
+          const packedEnd = reader.end()
+          while (reader.hasElement(packedEnd)) message.silentStoreIds.push(reader.uint64Number())
+          reader.close(packedEnd)
+        }
+        break
+      default:
+        reader.skip(tag, StoreLivenessFields)
+    }
+  }
+  reader.close(end)
+  return message
+}
+
+function writeStoreLiveness(writer: WireWriter, message: StoreLiveness): void {
+  if (message.silentStoreIds.length !== 0) {
+    const mark = writer.size
+    for (let at = message.silentStoreIds.length - 1; at >= 0; at--) writer.uint64Number(message.silentStoreIds[at]!)
+    writer.length(mark)
+    writer.tag1(18)
+  }
+  if (message.state !== 0) {
+    writer.int32(message.state)
     writer.tag1(8)
   }
 }

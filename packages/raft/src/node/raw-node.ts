@@ -241,6 +241,12 @@ export abstract class RawNode {
     if (!core.isPromotable && core.role !== 'follower') core.becomeFollower(core.term, 0)
   }
 
+  /** True if a log that ends with this entry is at least as up to date as this node's. (Raft paper, section 5.4.1.) */
+  isUpToDate(index: LogIndex, term: Term): boolean {
+    return this.raft.core.log.isUpToDate(index, term)
+  }
+
+  /** Lets a follower vote without waiting for its election timeout. With leases, that is safe only with a `VoteHold`. */
   forgetLeader(): void {
     this.#stepLocal('forget-leader', {})
   }

@@ -14,6 +14,8 @@ export interface DiskSample {
   /** The age of that write. */
   readonly logDelayMs: number
   /** The age of the write to the engine that is in flight; 0 if there is none. */
+  readonly engineDelayMs: number
+  /** The same, but waits for the rate limit and snapshots count too. */
   readonly engineLatencyMs: number
   /** How long the oldest committed entry has been waiting to be applied. */
   readonly applyDelayMs: number

@@ -12,7 +12,9 @@ import type { ReplicationFlow } from './replication-flow.ts'
 
 // Whether a store is fit to lead and to follow. docs/reference/slow-stores.md has the rules for operators.
 //
-// `StoreHealth` samples the disk, and nothing else does. Three decisions follow from the samples:
+// `StoreHealth` samples the disk, and nothing else does. Four decisions follow from the samples:
+// - May the store keep its leaders? Not if it is stalled. The others learn of that, and of a store that is gone, from
+//   their `FailureDetector`, and their `Failover` then elects new leaders.
 // - May the store get leaders? Only in the `StoreState` normal.
 // - How much may its leaders send it? `ReplicationPolicy` sets windows while the disk is overloaded. Each follower
 //   reports them, with its `FollowerState`, and its leader's `Followers` keep to them.
@@ -21,22 +23,30 @@ import type { ReplicationFlow } from './replication-flow.ts'
 /**
  * The first of these that applies:
  * - `stopping`: the store is shutting down. This state is final.
+ * - `stalled`: a write to the Raft log has taken the failure timeout, or one to the engine three times as long.
  * - `catching-up`: a replica that was opened at startup has not been current since. One without a leader counts only for
  *   the first election timeout, because it has nothing to catch up with. (TiKV 7.5: `busy_on_apply`, tikv/tikv#15874.)
  * - `backlogged`: entries wait so long, here or because of flow control, that a new leader could not serve reads.
  * - `normal`.
  */
-export type StoreState = 'stopping' | 'catching-up' | 'backlogged' | 'normal'
+export type StoreState = 'stopping' | 'stalled' | 'catching-up' | 'backlogged' | 'normal'
 
 export interface StoreHealthDeps {
   readonly clock: Clock
   readonly writer: LogWriter
-  readonly applyLoop: Pick<ApplyLoop, 'delayMs'>
+  readonly applyLoop: Pick<ApplyLoop, 'delayMs' | 'batchAgeMs'>
   readonly flow: ReplicationFlow
   /** False while the store must not write to its log. */
   readonly canProbe: () => boolean
 }
 
+export interface StoreHealthOptions {
+  readonly electionTimeoutMs: number
+  readonly failureTimeoutMs: number
+}
+
+/** An engine pauses writes for its compactions, so it gets this many failure timeouts. */
+const engineStallFactor = 3
 /** A write waits for up to two rounds of a busy event loop, and a timer for half a round on average. */
 const writeWaitPerTimerWait = 4
 /** For this long after a restart, a backlog is what the store has missed, and is not reported as a slow disk. */
@@ -48,17 +58,18 @@ export class StoreHealth {
   /** Called when PD should get `stats` without waiting for the next heartbeat. */
   onStatsChanged = () => {}
   readonly #deps: StoreHealthDeps
-  readonly #electionTimeoutMs: number
+  readonly #options: StoreHealthOptions
   #state: StoreState = 'catching-up'
   #startedAt: Instant = 0
   /** The replicas that were opened at startup, and have not been current since. */
   #catchingUp: readonly Replica[] = []
   #lastApplyDelayMs = 0
+  #isStalled = false
   #timer: Timer | undefined
 
-  constructor(deps: StoreHealthDeps, electionTimeoutMs: number) {
+  constructor(deps: StoreHealthDeps, options: StoreHealthOptions) {
     this.#deps = deps
-    this.#electionTimeoutMs = electionTimeoutMs
+    this.#options = options
   }
 
   /** Must be called with the replicas that have been loaded. */
@@ -87,7 +98,7 @@ export class StoreHealth {
   /** True if an entry of this replica has waited for an election timeout to be applied. */
   isStuck(target: ApplyDelegate): boolean {
     // The last sample spares a healthy store the search for each region.
-    const limitMs = this.#electionTimeoutMs
+    const limitMs = this.#options.electionTimeoutMs
     return this.#lastApplyDelayMs > limitMs && this.#deps.applyLoop.delayMs(target) > limitMs
   }
 
@@ -96,8 +107,9 @@ export class StoreHealth {
   }
 
   #currentState(): StoreState {
+    if (this.#isStalled) return 'stalled'
     const { clock, applyLoop, flow } = this.#deps
-    const timeoutMs = this.#electionTimeoutMs
+    const timeoutMs = this.#options.electionTimeoutMs
     const isStarting = clock.now() - this.#startedAt < timeoutMs
     const hasLeader = ({ peerTracker }: Replica) => peerTracker.hasLiveLeader(timeoutMs)
     if (!this.hasRejoined && (isStarting || this.#catchingUp.some(hasLeader))) return 'catching-up'
@@ -128,6 +140,7 @@ export class StoreHealth {
       logLatencyMs: writer.takeLatencyMs(),
       pendingLogLatencyMs: writer.pendingLatencyMs,
       logDelayMs: writer.delayMs,
+      engineDelayMs: applyLoop.batchAgeMs,
       engineLatencyMs: flow.engineLatencyMs,
       applyDelayMs: applyLoop.delayMs(),
     }
@@ -136,6 +149,8 @@ export class StoreHealth {
   #observe(sample: DiskSample): void {
     const { flow, writer, canProbe } = this.#deps
     this.#lastApplyDelayMs = sample.applyDelayMs
+    const stalledMs = Math.max(sample.logDelayMs, sample.engineDelayMs / engineStallFactor) - sample.loopWaitMs
+    this.#isStalled = stalledMs >= this.#options.failureTimeoutMs
     flow.observe(sample)
 
     // An entry that flow control keeps at its leader waits for this disk too.

@@ -1,19 +1,23 @@
 import type { LogIndex, PeerId } from '@stratakv/core'
-import { AsyncReadyNode } from '@stratakv/raft'
+import { AsyncReadyNode, type VoteHold } from '@stratakv/raft'
 import type { PeerStorage } from './peer-storage.ts'
 import type { ReplicaDeps, ReplicaOptions } from './replica-options.ts'
 
 /** Creates the Raft node of a replica that has applied its log up to `applied`. */
 export function createRaftNode(
   id: PeerId,
-  { applied, needsSnapshot }: { readonly applied: LogIndex; readonly needsSnapshot: boolean },
+  {
+    applied,
+    needsSnapshot,
+    voteHold,
+  }: { readonly applied: LogIndex; readonly needsSnapshot: boolean; readonly voteHold: VoteHold },
   storage: PeerStorage,
   { confChangeCodec, random }: ReplicaDeps,
   options: ReplicaOptions,
 ): AsyncReadyNode {
   const { electionTicks, heartbeatTicks, maxMessageBytes, maxInflightCount, maxApplyingBytes } = options
   return new AsyncReadyNode(
-    { storage, confChangeCodec, random },
+    { storage, confChangeCodec, random, voteHold },
     {
       id,
       applied,

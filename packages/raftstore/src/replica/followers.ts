@@ -5,6 +5,7 @@ import { type DiskUsage, hasRoomFor, type WriteKind } from '../disk-space-guard.
 import type { PeerStatus } from '../peer-message.ts'
 import type { FollowerState } from './apply-lag.ts'
 import { FollowerLimits, type FollowerLimitsContext, type LeaderTiming, needsSnapshot } from './follower-limits.ts'
+import type { ReplicaDeps } from './replica-options.ts'
 
 /** The live replica state that {@link Followers} reads. */
 export interface FollowersContext extends FollowerLimitsContext {
@@ -29,6 +30,7 @@ export class Followers {
   readonly limits: FollowerLimits
   readonly #replica: FollowersContext
   readonly #ownDiskUsage: () => DiskUsage
+  readonly #detector: ReplicaDeps['detector']
   /** A follower that has not responded for this long does not count toward a quorum. */
   readonly #responseTimeoutMs: number
   readonly #statuses = new Map<PeerId, PeerStatus>()
@@ -39,10 +41,16 @@ export class Followers {
   /** The entries up to here may add data. */
   #dataIndex: LogIndex = 0
 
-  constructor(replica: FollowersContext, ownDiskUsage: () => DiskUsage, timing: LeaderTiming) {
+  constructor(
+    replica: FollowersContext,
+    ownDiskUsage: () => DiskUsage,
+    detector: ReplicaDeps['detector'],
+    timing: LeaderTiming,
+  ) {
     this.limits = new FollowerLimits(replica, timing)
     this.#replica = replica
     this.#ownDiskUsage = ownDiskUsage
+    this.#detector = detector
     this.#responseTimeoutMs = timing.electionTicks * timing.baseTickMs
   }
 
@@ -145,10 +153,18 @@ export class Followers {
    * `index`, and has no backlog. (TiKV: ready_to_transfer_leader.)
    */
   canTakeOver(id: PeerId, index: LogIndex): boolean {
-    const progress = this.#replica.node.progress.get(id)
     const status = this.#statuses.get(id)
-    if (progress?.state !== 'replicate' || progress.isReplicationPaused || status === undefined) return false
+    if (status === undefined || !this.isCandidate(id)) return false
+    const progress = this.#replica.node.progress.get(id)!
     return !status.isBehind && (status.appliedIndex ?? progress.match) >= index
+  }
+
+  /** True if the follower gets entries, and its store is neither suspected nor stopping. A down peer is being probed. */
+  isCandidate(id: PeerId): boolean {
+    const { node, region } = this.#replica
+    const progress = node.progress.get(id)
+    if (progress?.state !== 'replicate' || progress.isReplicationPaused) return false
+    return region.peers.some((peer) => peer.id === id && this.#detector.acceptsLeaders(peer.storeId))
   }
 
   #hasRoom(id: PeerId, kind: WriteKind): boolean {

@@ -3,7 +3,6 @@ import type { Instant, Peer, PeerId } from '@stratakv/core'
 interface Sender {
   peer: Peer
   lastSeenAt: Instant
-  reachableSince: Instant
 }
 
 /** Tracks which peers have sent messages to a replica, and when. */
@@ -13,12 +12,11 @@ export class PeerActivity {
   recordMessage(peer: Peer, now: Instant): void {
     const sender = this.#senders.get(peer.id)
     if (sender === undefined) {
-      this.#senders.set(peer.id, { peer, lastSeenAt: now, reachableSince: now })
+      this.#senders.set(peer.id, { peer, lastSeenAt: now })
       return
     }
     sender.peer = peer
     sender.lastSeenAt = now
-    sender.reachableSince = Math.min(sender.reachableSince, now)
   }
 
   get all(): Peer[] {
@@ -33,16 +31,5 @@ export class PeerActivity {
   /** When the peer's last message arrived; `-Infinity` if none has since the store was opened. */
   lastSeen(id: PeerId): Instant {
     return this.#senders.get(id)?.lastSeenAt ?? Number.NEGATIVE_INFINITY
-  }
-
-  /** Must be called when the connection to the peer's store breaks. */
-  onDisconnect(id: PeerId): void {
-    const sender = this.#senders.get(id)
-    if (sender !== undefined) sender.reachableSince = Number.POSITIVE_INFINITY
-  }
-
-  /** The time since which the peer has been continuously reachable; Infinity if it is unreachable now. */
-  reachableSince(id: PeerId): Instant {
-    return this.#senders.get(id)?.reachableSince ?? Number.POSITIVE_INFINITY
   }
 }

@@ -1,4 +1,4 @@
-import type { Clock, DownPeer, Instant, Peer, PeerId, StoreId } from '@stratakv/core'
+import type { Clock, DownPeer, Instant, Peer, PeerId } from '@stratakv/core'
 import type { AsyncReadyNode, Progress } from '@stratakv/raft'
 import type { PeerMessage } from '../peer-message.ts'
 import type { Followers } from './followers.ts'
@@ -81,13 +81,6 @@ export class PeerTracker {
     onChanged?.()
   }
 
-  /** Marks the peers on an unreachable store as disconnected, and returns them. */
-  onStoreUnreachable(storeId: StoreId): Peer[] {
-    const peersOnStore = this.#replica.region.peers.filter((peer) => peer.storeId === storeId)
-    for (const { id } of peersOnStore) this.#activity.onDisconnect(id)
-    return peersOnStore
-  }
-
   /**
    * True if the replica has recently received a message from its leader. A known leader id is not sufficient, because a
    * learner never campaigns and so keeps that id after the leader has failed. Always true for leaders and hibernating
@@ -100,9 +93,9 @@ export class PeerTracker {
     return leader !== undefined && this.#deps.clock.now() - this.#activity.lastSeen(leader.id) <= maxInactiveMs
   }
 
-  /** The time since which a peer has been continuously reachable from this replica. */
-  reachableSince(id: PeerId): Instant {
-    return this.#activity.reachableSince(id)
+  /** When the last message from the current leader arrived; 0 if none has. */
+  get leaderSeenAt(): Instant {
+    return Math.max(0, this.#activity.lastSeen(this.#replica.node.leader))
   }
 
   /**

@@ -1,4 +1,5 @@
 import { type Instant, type LogIndex, type Random, type ReplicaRead, randomBelow } from '@stratakv/core'
+import type { ClockReading } from '@stratakv/raft'
 import { decodeReadIndexResult, encodeReadIndexContext } from '../wire/read-index-context.ts'
 
 export interface PendingRead {
@@ -20,7 +21,7 @@ export class PendingReads {
    */
   #nextRequestId: number
   /** Reads whose ReadIndex request was passed to Raft, by request id. */
-  readonly #inFlight = new Map<number, readonly PendingRead[]>()
+  readonly #inFlight = new Map<number, { readonly reads: readonly PendingRead[]; readonly sentAt: ClockReading }>()
   /** Reads waiting to be sent in the next ReadIndex request. */
   #unsent: PendingRead[] = []
   /** Reads that wait for an index to be applied, by ascending index. */
@@ -45,6 +46,11 @@ export class PendingReads {
     return this.#unsent.length > 0
   }
 
+  /** True if a read has no read index yet. */
+  get hasUnconfirmedReads(): boolean {
+    return this.#unsent.length + this.#inFlight.size > 0
+  }
+
   add(read: PendingRead): void {
     this.#unsent.push(read)
   }
@@ -53,22 +59,27 @@ export class PendingReads {
    * Groups all unsent reads into one ReadIndex request and marks it as in flight. Returns the request context to pass
    * to Raft, which echoes it in the response.
    */
-  takeRequest(): Uint8Array {
+  takeRequest(sentAt: ClockReading): Uint8Array {
     const id = this.#nextRequestId++
     const reads = this.#unsent
-    this.#inFlight.set(id, reads)
+    this.#inFlight.set(id, { reads, sentAt })
     this.#unsent = []
     return encodeReadIndexContext({ id, reads: reads.flatMap(({ replicaRead }) => replicaRead ?? []) })
   }
 
   /**
    * Handles a ReadIndex response. Reads rejected by the leader's store fail with the error from `toError`. Returns the
-   * arrival time of the first read in the request.
+   * time at which the request was made.
    */
-  onResponse(context: Uint8Array, index: LogIndex, toError: (rejection: Uint8Array) => Error): Instant | undefined {
+  onResponse(
+    context: Uint8Array,
+    index: LogIndex,
+    toError: (rejection: Uint8Array) => Error,
+  ): ClockReading | undefined {
     const response = decodeReadIndexResult(context)
-    const reads = response && this.#inFlight.get(response.id)
-    if (reads === undefined) return undefined
+    const request = response && this.#inFlight.get(response.id)
+    if (request === undefined) return undefined
+    const { reads, sentAt } = request
     this.#inFlight.delete(response!.id)
     const rejected = new Set<PendingRead>()
     if (response!.rejected.length > 0) {
@@ -81,7 +92,7 @@ export class PendingReads {
       }
     }
     this.#insert(index, rejected.size === 0 ? reads : reads.filter((read) => !rejected.has(read)))
-    return reads[0]?.requestedAt
+    return sentAt
   }
 
   /** Adds a read that needs no ReadIndex request and only waits for `index` to be applied. */
@@ -118,7 +129,7 @@ export class PendingReads {
   }
 
   #retryBelow(end: number): void {
-    for (const [id, reads] of this.#inFlight) {
+    for (const [id, { reads }] of this.#inFlight) {
       if (id >= end) continue
       this.#inFlight.delete(id)
       this.#unsent.push(...reads)
@@ -132,7 +143,7 @@ export class PendingReads {
       read.settle(error())
       return false
     }
-    for (const [id, reads] of this.#inFlight) {
+    for (const [id, { reads }] of this.#inFlight) {
       const recent = reads.filter(keepIfRecent)
       // Do not remove individual expired reads from an in-flight request, because its response identifies rejected
       // reads by their position in the list.
@@ -148,7 +159,7 @@ export class PendingReads {
   /** Rejects all reads. Their clients retry elsewhere. */
   failAll(error: Error): void {
     const all = [
-      ...[...this.#inFlight.values()].flat(),
+      ...[...this.#inFlight.values()].flatMap(({ reads }) => reads),
       ...this.#unsent,
       ...this.#awaitingApply.flatMap(({ reads }) => reads),
     ]

@@ -1,10 +1,11 @@
-import { type Instant, StaleCommandError, type WriteStage } from '@stratakv/core'
+import { StaleCommandError, type WriteStage } from '@stratakv/core'
+import type { ClockReading } from '@stratakv/raft'
 import type { RegionCommand } from '../command/region-command.ts'
 import type { LogPosition } from '../region-state.ts'
 
 /** A command proposed to Raft, with the position of its entry. Its outcome is not known yet. */
 export interface Proposal extends LogPosition {
-  readonly proposedAt: Instant
+  readonly proposedAt: ClockReading
   /**
    * The decoded command, kept so that the entry need not be decoded when it is applied locally. Set only for a write
    * that consists of puts and deletes.
@@ -50,8 +51,11 @@ export class Proposals {
    * Must be called when entries up to the given position are committed. For each newly committed proposal whose term is
    * `term`, calls `onCommitted` with the time at which it was proposed. Returns the latest of those times.
    */
-  markCommitted({ index, term }: LogPosition, onCommitted?: (proposedAt: Instant) => void): Instant | undefined {
-    let newest: Instant | undefined
+  markCommitted(
+    { index, term }: LogPosition,
+    onCommitted?: (proposedAt: ClockReading) => void,
+  ): ClockReading | undefined {
+    let newest: ClockReading | undefined
     while (this.#committedCount < this.#pending.length && this.#pending[this.#committedCount]!.index <= index) {
       const proposal = this.#pending[this.#committedCount++]!
       if (proposal.term !== term) continue

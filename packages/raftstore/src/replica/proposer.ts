@@ -1,6 +1,5 @@
 import {
   type Clock,
-  type Instant,
   type LogIndex,
   NotLeaderError,
   type RegionId,
@@ -8,7 +7,7 @@ import {
   WriteOutcomeUnknownError,
   type WriteStage,
 } from '@stratakv/core'
-import { type AsyncReadyNode, type ConfChangeCodec, RaftError } from '@stratakv/raft'
+import { type AsyncReadyNode, type ClockReading, type ConfChangeCodec, RaftError } from '@stratakv/raft'
 import { putEntryHeader } from '@stratakv/raft/internal'
 import { type AppliedEntry, isDataOnlyWrite } from '../apply/apply-entry.ts'
 import { confChangeOf } from '../apply/change-peers.ts'
@@ -123,7 +122,7 @@ export class Proposer {
   /** Writes waiting for the next poll round. */
   #queued: QueuedCommand[] = []
   readonly #proposals = new Proposals()
-  #rangeChangeIndex: LogIndex = 0
+  #epochChangeIndex: LogIndex = 0
   #prepareMergeIndex: LogIndex = 0
   #ackedIndex: LogIndex = 0
 
@@ -137,9 +136,9 @@ export class Proposer {
     return this.#queued.length + this.#proposals.count
   }
 
-  /** Index of the newest split or PrepareMerge that this leader has proposed; 0 when it has proposed none. */
-  get rangeChangeIndex(): LogIndex {
-    return this.#rangeChangeIndex
+  /** Index of the newest split, PrepareMerge or conf change that this leader has proposed; 0 when it has proposed none. */
+  get epochChangeIndex(): LogIndex {
+    return this.#epochChangeIndex
   }
 
   /** Index of the newest PrepareMerge that this leader has proposed; 0 when it has proposed none. */
@@ -191,12 +190,12 @@ export class Proposer {
   }
 
   /** See {@link Proposals.markCommitted}. */
-  markCommitted(last: LogPosition): Instant | undefined {
+  markCommitted(last: LogPosition): ClockReading | undefined {
     // Followers have no proposals and can skip reading the clock.
     if (this.#proposals.count === 0) return undefined
     const { clock, commitLatencies } = this.#deps
     const now = clock.now()
-    return this.#proposals.markCommitted(last, (proposedAt) => commitLatencies.add(now - proposedAt))
+    return this.#proposals.markCommitted(last, (proposedAt) => commitLatencies.add(now - proposedAt.at))
   }
 
   /**
@@ -225,7 +224,7 @@ export class Proposer {
 
   /** The proposals survive a role change, because they may still be committed: see {@link Proposals}. */
   onRoleChange(): void {
-    this.#rangeChangeIndex = 0
+    this.#epochChangeIndex = 0
     this.#prepareMergeIndex = 0
   }
 
@@ -250,7 +249,7 @@ export class Proposer {
   #propose(batch: CommandBatch): void {
     const { node, clock, regionId, checkProposal } = this.#deps
     const { lastIndex: previousLastIndex, term } = node
-    const proposedAt = clock.now()
+    const proposedAt = { at: clock.now(), unixMs: clock.unixMs() }
     // Checking the first command is enough: the result applies to the whole batch.
     let rejection = checkProposal(batch.queued[0]!.command)
     // Raft drops proposals during a leader transfer, and the next leader is not known yet.
@@ -262,7 +261,7 @@ export class Proposer {
       }
       const index = previousLastIndex + 1 + offset
       const { type } = command.body
-      if (type === 'split' || type === 'prepare-merge') this.#rangeChangeIndex = index
+      if (type === 'split' || type === 'prepare-merge' || type === 'change-peers') this.#epochChangeIndex = index
       if (type === 'prepare-merge') this.#prepareMergeIndex = index
       const decoded = batch.decoded[offset]
       // The entry's term and index are known only now.

@@ -114,10 +114,15 @@ export class ReadyCollector {
     // These messages are sent when the snapshot has been applied.
     const laterStatus =
       status && snapshot ? { ...status, appliedIndex: snapshot.index, isBehind: false, defersSnapshots: false } : status
+    const messages = this.#peerMessages(ready.messages, status)
+    const persistedMessages = this.#peerMessages(ready.persistedMessages, laterStatus)
+    // An uninitialized replica backs a lease only once its term is durable. If the store restarts as version 0.2.0, only
+    // that term keeps the replica from voting at once.
+    if (log.lastIndex() === 0) persistedMessages.push(...messages.splice(0))
     return {
       changes,
-      messages: this.#peerMessages(ready.messages, status),
-      persistedMessages: this.#peerMessages(ready.persistedMessages, laterStatus),
+      messages,
+      persistedMessages,
       committedEntries,
       snapshot,
       number,

@@ -179,7 +179,7 @@ const noAbsentPeers: ReadonlyMap<PeerId, Instant> = new Map()
  * Each peer hibernates immediately and responds, and the leader hibernates once all have responded. `onActivity`,
  * `wakeUp` and the periodic stale-state check wake up a replica.
  *
- * A peer that has not responded for the duration of a lease is *absent*. A quorum hibernates without it, so that a store
+ * A peer that has not responded for nearly an election timeout is *absent*. A quorum hibernates without it, so that a store
  * that is down does not keep all regions awake. The leader sends it one heartbeat per election timeout, and wakes up when
  * it responds.
  */
@@ -331,7 +331,8 @@ export class ReplicaHibernation {
   }
 
   #findAbsentPeers(): void {
-    const absent = this.#replica.downPeers(this.#options.leaseMs).map(({ peer }) => peer.id)
+    const { electionTicks, baseTickMs } = this.#options
+    const absent = this.#replica.downPeers((electionTicks - 1) * baseTickMs).map(({ peer }) => peer.id)
     this.#absentPeers =
       absent.length === 0 ? noAbsentPeers : new Map(absent.map((id) => [id, this.expectsMessagesSince(id)]))
   }

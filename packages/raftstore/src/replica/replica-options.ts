@@ -3,15 +3,22 @@ import type { ReplicaReadGuard } from '@stratakv/core/internal'
 import type { ConfChangeCodec, Entry, Snapshot } from '@stratakv/raft'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
 import type { DiskSpaceGuard } from '../disk-space-guard.ts'
+import type { FailureDetector } from '../health/failure-detector.ts'
 import type { ReplicationFlow } from '../health/replication-flow.ts'
 import type { StoreHealth } from '../health/store-health.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import type { ApplyQuota } from '../store/apply-quota.ts'
 import type { CommandLimits } from './command-checks.ts'
 import type { CommitLatencyHistogram } from './commit-latency-histogram.ts'
+import type { LeasePolicy } from './lease-policy.ts'
 import type { ReadEntries } from './peer-storage.ts'
 
+/** What has started an election. `failover` includes the restart of a store, and `timeout` is Raft's own timer. */
+export type ElectionCause = 'failover' | 'timeout' | 'transfer' | 'split'
+
 export interface ReplicaDeps {
+  readonly leases: LeasePolicy
+  readonly detector: Pick<FailureDetector, 'acceptsLeaders'>
   readonly flow: Pick<ReplicationFlow, 'limits' | 'defersSnapshots'>
   readonly diskSpace: DiskSpaceGuard
   readonly applyQuota: Pick<ApplyQuota, 'maxRegionBytes'>
@@ -33,6 +40,8 @@ export interface ReplicaDeps {
   readonly onReadBlocked: () => void
   /** Sends a message that does not come from the Raft node, after the Raft messages of this poll round. */
   readonly send: (message: PeerMessage) => void
+  /** Called when the replica has won an election. */
+  readonly onElected: (cause: ElectionCause) => void
   /** Called when the replica gains or loses leadership. */
   readonly onRoleChange: (isLeader: boolean) => void
   /** Called before a leader transfer or a merge. See `RegionObservers.beforeHandover`. */
@@ -83,7 +92,7 @@ export interface ReplicaOptions {
   readonly electionTicks: number
   /** `raftstore.raft-heartbeat-ticks`. */
   readonly heartbeatTicks: number
-  /** `raftstore.raft-store-max-leader-lease`. Must be shorter than an election timeout by one tick or more. */
+  /** `raftstore.raft-store-max-leader-lease`. The store uses at most 1.5 s, and less than an election timeout. */
   readonly leaseMs: number
   /** `raftstore.raft-max-size-per-msg`. */
   readonly maxMessageBytes: number

@@ -13,10 +13,11 @@ import { type AsyncReadyNode, Lease, type Message } from '@stratakv/raft'
 import { newMessage } from '@stratakv/raft/internal'
 import type { ApplyState, LogPosition } from '../region-state.ts'
 import { decodeReadIndexContext, encodeReadIndexResult, type RejectedRead } from '../wire/read-index-context.ts'
+import type { LeaderTiming } from './follower-limits.ts'
 import { type SenderContext, toPeerMessage } from './outgoing-message.ts'
 import { PendingReads } from './pending-reads.ts'
 import type { Proposer } from './proposer.ts'
-import type { ReplicaDeps, ReplicaOptions } from './replica-options.ts'
+import type { ReplicaDeps } from './replica-options.ts'
 
 // Linearizable reads without a log entry (Ongaro's dissertation, section 6.4). A read needs proof that there was no
 // newer leader when it arrived, and then waits until the engine has reached an index:
@@ -26,12 +27,12 @@ import type { ReplicaDeps, ReplicaOptions } from './replica-options.ts'
 // - ReadIndex takes a round of heartbeats as proof, and waits for the commit index. The reads of one poll round share a
 //   request. A read never joins a request that was sent before it arrived.
 //
-// The lease relies on followers not voting for an election timeout after they have heard from the leader. Therefore:
-// - It is counted from when a proposal or a ReadIndex request was made, not from when the quorum responded.
-// - It is revoked when a leader transfer sends `timeout-now`, because that election does not wait.
-// - It is not renewed while a split or merge is pending, after which another region may serve the keys.
+// docs/reference/leases.md has the rules of the lease. The comments below cite them by number.
 
-type ReadDeps = Pick<ReplicaDeps, 'clock' | 'random' | 'notifyReady' | 'onReadBlocked' | 'send' | 'readGuard'>
+type ReadDeps = Pick<
+  ReplicaDeps,
+  'clock' | 'random' | 'notifyReady' | 'onReadBlocked' | 'send' | 'readGuard' | 'leases'
+>
 
 /** The live replica state that reads depend on. */
 export interface ReadContext extends SenderContext {
@@ -58,8 +59,8 @@ export interface ReadContext extends SenderContext {
  * (ReadIndex). In both cases the read waits until every acknowledged write is in the engine.
  *
  * A follower requests the commit index from its leader, and waits until it has applied that index. If the request or
- * the response is lost, or the leader changes, the follower retries. The read fails once it has waited longer than the
- * lease duration.
+ * the response is lost, or the leader changes, the follower retries. The read fails once it has waited for nearly an
+ * election timeout.
  */
 export class ReplicaReads {
   readonly #replica: ReadContext
@@ -80,17 +81,16 @@ export class ReplicaReads {
     replica: ReadContext,
     proposer: Proposer,
     deps: ReadDeps,
-    { leaseMs, heartbeatTicks }: Pick<ReplicaOptions, 'leaseMs' | 'heartbeatTicks'>,
+    { baseTickMs, electionTicks, heartbeatTicks }: LeaderTiming,
   ) {
     this.#replica = replica
     this.#proposer = proposer
     this.#deps = deps
-    this.#lease = new Lease(leaseMs)
+    this.#lease = new Lease(deps.leases.durationMs)
     this.#pending = new PendingReads(deps.random)
     this.#retryTicks = heartbeatTicks
-    // Follower reads time out after one lease duration, which is close to the election timeout: a follower that hears
-    // nothing from its leader for much longer starts an election.
-    this.#maxFollowerWaitMs = leaseMs
+    // A follower that hears nothing from its leader for much longer starts an election.
+    this.#maxFollowerWaitMs = (electionTicks - 1) * baseTickMs
   }
 
   /** True if no read is waiting. */
@@ -126,11 +126,13 @@ export class ReplicaReads {
    * True if this leader may serve a lease read. Three conditions must hold:
    * - It has applied an entry of its own term, and therefore everything that was committed under earlier leaders.
    * - Its {@link Lease} is valid, so no other replica can have been elected.
-   * - The region has no PrepareMerge that is committed but not yet applied locally. Once it is committed, the merge
-   *   target may serve the region's keys.
+   * - No split, merge or conf change is waiting to be applied (rule 5). Another store may apply it first, and then serve
+   *   some of the keys from another region, or elect a leader without the voters that have backed the lease.
    */
   canReadLocally(now: Instant): boolean {
-    return this.isUpToDateLeader && this.#lease.isValid(this.#replica.term, now)
+    const { hasAppliedCurrentTerm, term } = this.#replica
+    if (!hasAppliedCurrentTerm || this.#proposer.epochChangeIndex > this.#appliedIndex) return false
+    return this.#lease.isValid(term, { at: now, unixMs: this.#deps.clock.unixMs() })
   }
 
   /**
@@ -184,7 +186,7 @@ export class ReplicaReads {
   }
 
   #requestLeaseRenewal(): void {
-    if (!this.#pending.hasUnsentReads) this.#requestReadIndex().catch(() => {})
+    if (!this.#pending.hasUnconfirmedReads) this.#requestReadIndex().catch(() => {})
   }
 
   get #knowsLeader(): boolean {
@@ -205,7 +207,9 @@ export class ReplicaReads {
     if (!this.#pending.hasUnsentReads || !this.#knowsLeader) return
     // The reads of a deposed leader are about to fail. The new leader would take them for follower reads.
     const { leaderTerm, isLeader, node } = this.#replica
-    if (leaderTerm === undefined || isLeader) node.readIndex(this.#pending.takeRequest())
+    if (leaderTerm !== undefined && !isLeader) return
+    const { clock } = this.#deps
+    node.readIndex(this.#pending.takeRequest({ at: clock.now(), unixMs: clock.unixMs() }))
   }
 
   /**
@@ -274,8 +278,8 @@ export class ReplicaReads {
    * `index`.
    */
   onReadIndex(context: Uint8Array, index: LogIndex): void {
-    const requestedAt = this.#pending.onResponse(context, index, (rejection) => this.#toReadError(rejection))
-    if (requestedAt !== undefined && this.#replica.isLeader) this.#renewLease(requestedAt)
+    const sentAt = this.#pending.onResponse(context, index, (rejection) => this.#toReadError(rejection))
+    if (sentAt !== undefined && this.#replica.isLeader) this.#lease.renew(this.#replica.term, sentAt)
     this.onApplied(this.#appliedIndex)
     if (this.#pending.isWaitingForApply) this.#deps.onReadBlocked()
   }
@@ -287,12 +291,24 @@ export class ReplicaReads {
   onCommitted(last: LogPosition): void {
     const { isLeader, term } = this.#replica
     const proposedAt = this.#proposer.markCommitted(last)
-    if (proposedAt !== undefined && isLeader && last.term === term) this.#renewLease(proposedAt)
+    if (proposedAt !== undefined && isLeader && last.term === term) this.#lease.renew(term, proposedAt)
   }
 
   /** Must be called when entries up to and including `index` are applied. */
   onApplied(index: LogIndex): void {
     this.#pending.onApplied(index)
+  }
+
+  /** Must be called before Raft steps a response, with the lease duration that it states (rule 2). */
+  onResponse(from: PeerId, leaseMs = 0): void {
+    const { leases, clock } = this.#deps
+    if (leaseMs >= leases.durationMs || this.#replica.peerTracker.byId(from)?.role === 'learner') return
+    this.#lease.limit(leaseMs, clock.now())
+  }
+
+  /** Must be called when a conf change is applied. Only the new voters can back the next lease (rule 5). */
+  onConfChange(): void {
+    this.#lease.limit(0, this.#deps.clock.now())
   }
 
   /** Must be called when a leader transfer sends `timeout-now`. */
@@ -318,13 +334,5 @@ export class ReplicaReads {
   #toReadError(rejection: Uint8Array): Error {
     const guard = this.#deps.readGuard()
     return guard?.toError(rejection) ?? new ReadIndexNotReadyError(this.#replica.regionId, 'the store is starting')
-  }
-
-  #renewLease(sentAt: Instant): void {
-    // Another store may apply a split or merge first, and serve some of these keys from another region. After a split,
-    // the new region can elect a leader on that store only once the current lease has expired. The lease must
-    // therefore not be extended until the change is applied locally.
-    if (this.#proposer.rangeChangeIndex > this.#appliedIndex) return
-    this.#lease.renew(this.#replica.term, sentAt)
   }
 }

@@ -16,14 +16,7 @@ import {
   type UnknownOutcomeReason,
   type WriteStage,
 } from '@stratakv/core'
-import {
-  type AsyncReadyNode,
-  type HardState,
-  type Message,
-  RaftError,
-  type RaftRole,
-  RestartVoteGuard,
-} from '@stratakv/raft'
+import { type AsyncReadyNode, type HardState, type Message, RaftError, type RaftRole, VoteHold } from '@stratakv/raft'
 import type { AppliedEntry, ApplyDelegate } from '../apply/apply-entry.ts'
 import { confStateOfRegion, peerChangeError } from '../apply/change-peers.ts'
 import type { RegionCommand } from '../command/region-command.ts'
@@ -45,7 +38,7 @@ import { PeerTracker } from './peer-tracker.ts'
 import { Proposer } from './proposer.ts'
 import { ReadyCollector } from './ready-collector.ts'
 import { ReplicaHibernation } from './replica-hibernation.ts'
-import type { ReplicaDeps, ReplicaOptions, ReplicaReady } from './replica-options.ts'
+import type { ElectionCause, ReplicaDeps, ReplicaOptions, ReplicaReady } from './replica-options.ts'
 import { ReplicaReads } from './replica-reads.ts'
 import { StatusReporter } from './status-reporter.ts'
 import { Waiters } from './waiters.ts'
@@ -119,7 +112,11 @@ export class Replica {
    */
   snapshotEpoch: RegionEpoch | undefined
   readonly #logGc: RaftLogGc
-  readonly #voteGuard: RestartVoteGuard
+  readonly voteHold: VoteHold
+  /** The term of the last Ready, and when the replica was opened or moved to that term. */
+  #lastTerm: { readonly term: Term; readonly startedAt: Instant }
+  /** What has started the replica's last campaign, until the region has a leader. */
+  #electionCause: ElectionCause = 'timeout'
   #needsSnapshot: boolean
   #isForceLeader = false
   /**
@@ -131,7 +128,6 @@ export class Replica {
   constructor(
     { region, progress, merging, snapshotEpoch, hardState, entries, needsSnapshot = false }: LoadedReplica,
     meta: Peer,
-    isRestart: boolean,
     deps: ReplicaDeps,
     options: ReplicaOptions,
   ) {
@@ -150,13 +146,15 @@ export class Replica {
 
     this.peerTracker = new PeerTracker(this, deps)
     const electionTimeoutMs = options.electionTicks * options.baseTickMs
-    this.followers = new Followers(this, () => deps.diskSpace.usage, options)
+    this.followers = new Followers(this, () => deps.diskSpace.usage, deps.detector, options)
     this.status = new StatusReporter(this, deps)
     this.#logGc = new RaftLogGc(this, electionTimeoutMs)
     this.hibernation = new ReplicaHibernation(this, deps, options)
 
     const confState = confStateOfRegion(region)
-    this.#voteGuard = new RestartVoteGuard(isRestart && !isSoleVoter(region, meta) ? options.electionTicks : 0)
+    this.voteHold = new VoteHold(deps.clock)
+    if (!isSoleVoter(region, meta)) this.voteHold.extend(deps.leases.startupHold)
+    this.#lastTerm = { term: hardState.term, startedAt: deps.clock.now() }
     this.log = new PeerStorage(
       { hardState, confState, truncated: progress.truncated, entries },
       {
@@ -169,7 +167,13 @@ export class Replica {
         },
       },
     )
-    this.node = createRaftNode(meta.id, { applied: progress.applied.index, needsSnapshot }, this.log, deps, options)
+    this.node = createRaftNode(
+      meta.id,
+      { applied: progress.applied.index, needsSnapshot, voteHold: this.voteHold },
+      this.log,
+      deps,
+      options,
+    )
 
     const { clock, confChangeCodec, commitLatencyHistogram: commitLatencies } = deps
     const checkProposal = (command: RegionCommand) => this.#checkProposal(command)
@@ -258,6 +262,11 @@ export class Replica {
     return this.node.term
   }
 
+  /** When the replica was opened, or moved to its current term. */
+  get termStartedAt(): Instant {
+    return this.term === this.#lastTerm.term ? this.#lastTerm.startedAt : this.#deps.clock.now()
+  }
+
   get leader(): Peer | undefined {
     return this.peerTracker.byId(this.node.leader)
   }
@@ -269,7 +278,6 @@ export class Replica {
 
   tick(): void {
     if (!this.hibernation.shouldTick()) return
-    this.#voteGuard.tick()
     this.node.tick()
     if (this.isLeader) {
       this.followers.onTick()
@@ -319,7 +327,6 @@ export class Replica {
   /** Steps a message from another peer into Raft. */
   step(peerMessage: PeerMessage): void {
     const { from, message, status = unknownStatus } = peerMessage
-    if (!this.#voteGuard.allows(message)) return
     // It would bypass the check that the target can take over.
     if (message.type === 'transfer-leader') return
     if (message.type === 'propose' && !isForwardable(message.entries)) return
@@ -344,6 +351,7 @@ export class Replica {
       if (!(error instanceof RaftError && error.code === 'RAFT_PROPOSAL_DROPPED')) throw error
     }
 
+    if (message.type === 'timeout-now') this.#electionCause = 'transfer'
     if (message.type === 'timeout-now' && this.node.role === 'follower') {
       const index = this.node.status.committed
       if (index > this.progress.applied.index) this.#deferredTransfer = { message, index }
@@ -356,10 +364,14 @@ export class Replica {
   #readStatus(from: Peer, { type, term, entries }: Message, status: PeerStatus): boolean {
     if (term < this.term) return true
     if (type === 'append-response' || type === 'heartbeat-response') {
-      if (this.isLeader) this.followers.onResponse(from.id, status)
+      if (!this.isLeader) return true
+      this.reads.onResponse(from.id, status.leaseMs)
+      this.followers.onResponse(from.id, status)
       return true
     }
-    if (type !== 'append' && type !== 'heartbeat') return true
+    if (type !== 'append' && type !== 'heartbeat' && type !== 'snapshot') return true
+    this.voteHold.extend(this.#deps.leases.holdFor(status.leaseMs))
+    if (type === 'snapshot') return true
 
     this.status.onLeaderMessage(status)
     let payloadBytes = 0
@@ -372,7 +384,15 @@ export class Replica {
     return true
   }
 
-  campaign(): void {
+  /** Makes a follower ready to vote as soon as its hold has ended. */
+  forgetLeader(): void {
+    this.node.forgetLeader()
+    this.#deps.notifyReady()
+  }
+
+  /** Starts an election, unless the replica holds its vote. */
+  campaign(cause: ElectionCause = 'failover'): void {
+    this.#electionCause = cause
     this.hibernation.onActivity()
     this.node.campaign()
     this.#deps.notifyReady()
@@ -514,18 +534,20 @@ export class Replica {
    * store. If it is a follower whose leader is on that store, it wakes up.
    */
   reportUnreachable(storeId: StoreId): void {
-    const unreachablePeers = this.peerTracker.onStoreUnreachable(storeId)
     if (!this.isLeader) {
       if (this.leader?.storeId === storeId) this.hibernation.wakeUp()
       return
     }
-    for (const { id } of unreachablePeers) {
-      this.node.reportUnreachable(id)
-      // Abort a transfer to an unreachable peer by transferring to the leader itself. Otherwise writes are rejected
-      // for up to an election timeout.
-      if (this.node.status.transferee === id) this.node.transferLeader(this.meta.id)
-    }
+    for (const peer of this.region.peers) if (peer.storeId === storeId) this.node.reportUnreachable(peer.id)
+    this.abortTransferTo(storeId)
     this.#deps.notifyReady()
+  }
+
+  /** Aborts a leader transfer to this store, if there is one. Writes are rejected until a transfer ends. */
+  abortTransferTo(storeId: StoreId): void {
+    // Raft treats a transfer to the leader itself as an abort.
+    if (this.isLeader && this.peerTracker.byId(this.node.status.transferee)?.storeId === storeId)
+      this.node.transferLeader(this.meta.id)
   }
 
   /** Returns the replica's next Ready, or `undefined` if there is none. */
@@ -579,7 +601,10 @@ export class Replica {
   onApplied(entries: readonly AppliedEntry[]): void {
     for (const entry of entries) {
       const { progress } = entry.stateAfter
-      if (entry.effect?.type === 'change-peers') this.node.applyConfChange(entry.effect.change)
+      if (entry.effect?.type === 'change-peers') {
+        this.reads.onConfChange()
+        this.node.applyConfChange(entry.effect.change)
+      }
       if (entry.effect?.type === 'compact-log') this.log.compactTo(entry.effect.truncated)
       this.#state = entry.stateAfter
       this.bytesWritten += entry.bytesWritten
@@ -632,6 +657,9 @@ export class Replica {
   #changeRole(role: RaftRole): void {
     const previous = this.#role
     this.#role = role
+    this.#lastTerm = { term: this.term, startedAt: this.termStartedAt }
+    if (role === 'leader' && previous !== 'leader') this.#deps.onElected(this.#electionCause)
+    if (this.node.leader !== 0) this.#electionCause = 'timeout'
     this.reads.onLeaderChange()
     if (role === previous) return
     this.#leaderTerm = role === 'leader' ? this.term : undefined

@@ -22,7 +22,7 @@ export interface StatusContext extends SenderContext {
   readonly node: Pick<AsyncReadyNode, 'lastIndex' | 'status' | 'pendingSnapshot'>
 }
 
-type StatusDeps = Pick<ReplicaDeps, 'clock' | 'diskSpace' | 'applyQuota' | 'flow' | 'send'>
+type StatusDeps = Pick<ReplicaDeps, 'clock' | 'diskSpace' | 'applyQuota' | 'flow' | 'leases' | 'send'>
 
 /** Computes the {@link PeerStatus} of a replica, and tells its leader at once when it can take more. */
 export class StatusReporter {
@@ -45,7 +45,7 @@ export class StatusReporter {
 
   /** Returns what the replica says about itself in the messages that it is about to send. */
   report(): PeerStatus {
-    const { diskSpace, flow } = this.#deps
+    const { diskSpace, flow, leases } = this.#deps
     const { isLeader, isLogTooLong, progress } = this.#replica
     this.#reported = {
       appliedIndex: progress.applied.index,
@@ -55,6 +55,7 @@ export class StatusReporter {
       isLogTooLong,
       limits: isLeader || flow.limits === undefined ? undefined : this.#remainderOf(flow.limits),
       defersSnapshots: !isLeader && (flow.defersSnapshots || this.#hasSnapshot),
+      leaseMs: leases.statedMs,
     }
     return this.#reported
   }

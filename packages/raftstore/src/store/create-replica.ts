@@ -25,7 +25,8 @@ import type { RegionObservers } from './region-observers.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
 /** The components of a store that its replicas need. */
-export interface StoreContext extends Pick<ReplicaDeps, 'applyQuota' | 'health' | 'flow'> {
+export interface StoreContext
+  extends Pick<ReplicaDeps, 'applyQuota' | 'health' | 'flow' | 'leases' | 'detector' | 'onElected'> {
   readonly clock: Clock
   readonly random: Random
   readonly logEngine: RaftLogEngine
@@ -43,14 +44,10 @@ export interface StoreContext extends Pick<ReplicaDeps, 'applyQuota' | 'health' 
   readonly onFailed: (error: Error) => void
 }
 
-/**
- * Creates a replica and wires it to the store's components. `isRestart` is true if the peer has run before, in which
- * case it may have renewed a leader's lease and must not vote right away (see `RestartVoteGuard`).
- */
+/** Creates a replica and wires it to the store's components. */
 export function createReplica(
   loaded: LoadedReplica,
   meta: Peer,
-  isRestart: boolean,
   {
     clock,
     random,
@@ -60,6 +57,9 @@ export function createReplica(
     applyQuota,
     health,
     flow,
+    leases,
+    detector,
+    onElected,
     poller,
     applyScheduler,
     observers,
@@ -75,7 +75,6 @@ export function createReplica(
   const replica: Replica = new Replica(
     loaded,
     meta,
-    isRestart,
     {
       clock,
       random,
@@ -83,6 +82,9 @@ export function createReplica(
       applyQuota,
       health,
       flow,
+      leases,
+      detector,
+      onElected,
       confChangeCodec: eraftConfChangeCodec,
       commitLatencyHistogram,
       limits: {

@@ -2,6 +2,7 @@ import type { StoreId } from '@stratakv/core'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'
 import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import { initialTerm } from '../state-records.ts'
+import type { Failover } from './failover.ts'
 import { createMergedMessage, createStalePeerResponse, createTombstoneMessage, routeMessage } from './message-route.ts'
 import type { ReplicaLifecycle } from './replica-lifecycle.ts'
 import type { ReplicaTable } from './replica-table.ts'
@@ -13,6 +14,7 @@ export interface InboxDeps {
   readonly lifecycle: ReplicaLifecycle
   readonly snapshots: SnapshotManager
   readonly transport: PeerTransport
+  readonly failover: Pick<Failover, 'admit'>
 }
 
 /**
@@ -46,7 +48,7 @@ export class Inbox {
   }
 
   #route(message: PeerMessage): void {
-    const { storeId, replicas, lifecycle, snapshots, transport } = this.#deps
+    const { storeId, replicas, lifecycle, snapshots, transport, failover } = this.#deps
     const replica = replicas.get(message.regionId)
     const isDeliverable = message.to.storeId === storeId && !replicas.isInTransition(message.regionId)
     const route = isDeliverable ? routeMessage(message, replica) : 'drop'
@@ -61,6 +63,7 @@ export class Inbox {
     else if (route === 'destroy') lifecycle.destroy(replica)
     else if (route === 'record-merge') replica.knownMergedInto = message.mergedInto
     else if (route === 'send-tombstone') transport.send(createTombstoneMessage(replica, message))
+    else if (!failover.admit(replica, message)) this.#droppedCount++
     else if (message.extra === 'stale-peer-response') replica.peerTracker.wakeUpLaterPeers(message.checkPeers ?? [])
     else if (message.extra !== undefined) replica.hibernation.onExtraMessage(message, message.extra)
     else if (message.message.type !== 'snapshot') replica.step(message)

@@ -1,4 +1,4 @@
-import { type Clock, type Instant, type LogIndex, type PeerId, type RegionId, sleep } from '@stratakv/core'
+import { type Clock, type LogIndex, type PeerId, type RegionId, type StoreId, sleep } from '@stratakv/core'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
@@ -15,6 +15,9 @@ const maxPollIntervalMs = 200
  * to it after its restart.
  */
 const stableUptimeMs = 10_000
+
+/** For how long a store has been reachable. */
+type ReachableMs = (storeId: StoreId) => number
 
 const nextPollIntervalMs = (waitedMs: number) => Math.min(Math.max(pollIntervalMs, waitedMs / 4), maxPollIntervalMs)
 
@@ -38,12 +41,16 @@ export async function transferWhenReady(replica: Replica, id: PeerId, clock: Clo
 
 /**
  * Transfers the leadership of `regionIds`, or of every region that this store leads, to a voter on another store.
- * Resolves when no transferable region is left, or after `timeoutMs`. Without this, those regions have no leader for an
- * election timeout after the store shuts down. A region whose other voters are down, or do not catch up in time, keeps its
- * leader.
+ * Resolves when no transferable region is left, or after `timeoutMs`. Without this, those regions have no leader until the
+ * others have detected the shutdown. A region whose other voters are down or stopping, or do not catch up in time, keeps
+ * its leader.
  */
 export async function evictLeaders(
-  { replicas, clock }: { readonly replicas: ReplicaTable; readonly clock: Clock },
+  {
+    replicas,
+    clock,
+    reachableMs,
+  }: { readonly replicas: ReplicaTable; readonly clock: Clock; reachableMs: ReachableMs },
   timeoutMs: number,
   regionIds?: ReadonlySet<RegionId>,
 ): Promise<void> {
@@ -51,7 +58,7 @@ export async function evictLeaders(
   const committed = new Map<Replica, LogIndex>()
   const selected = () => [...replicas.values()].filter(({ regionId }) => regionIds?.has(regionId) ?? true)
   while (
-    transferAll(selected(), committed, clock.now(), regionIds !== undefined) &&
+    transferAll(selected(), committed, reachableMs, regionIds !== undefined) &&
     clock.now() < startedAt + timeoutMs
   )
     await sleep(clock, nextPollIntervalMs(clock.now() - startedAt))
@@ -66,7 +73,7 @@ export async function evictLeaders(
 function transferAll(
   replicas: readonly Replica[],
   committed: Map<Replica, LogIndex>,
-  now: Instant,
+  reachableMs: ReachableMs,
   picksNextPeer: boolean,
 ): boolean {
   let hasRemaining = false
@@ -89,7 +96,7 @@ function transferAll(
     }
     const turn = picksNextPeer ? replica.region.peers.findIndex(({ id }) => id === replica.meta.id) : roundRobinIndex++
     // A failed transfer is retried by the next call.
-    replica.transferLeader(pickTransferee(replica, ready, now, turn)).catch(() => {})
+    replica.transferLeader(pickTransferee(replica, ready, reachableMs, turn)).catch(() => {})
   }
   return hasRemaining
 }
@@ -99,22 +106,22 @@ function transferAll(
  * and those that were recently down, from which clients back off for up to several seconds. If that leaves none, picks
  * the one that has been up the longest.
  */
-function pickTransferee(replica: Replica, ready: readonly PeerId[], now: Instant, roundRobinIndex: number): PeerId {
+function pickTransferee(
+  replica: Replica,
+  ready: readonly PeerId[],
+  reachableMs: ReachableMs,
+  roundRobinIndex: number,
+): PeerId {
   const { peerTracker, followers } = replica
   const withSpace = ready.filter((id) => !followers.isShortOfSpace(id))
   const unloaded = withSpace.filter((id) => !followers.limits.isOverloaded(id))
   const candidates = [unloaded, withSpace].find(({ length }) => length > 0) ?? ready
-  const stable = candidates.filter((id) => now - peerTracker.reachableSince(id) >= stableUptimeMs)
+  const uptimeMs = (id: PeerId) => reachableMs(peerTracker.byId(id)!.storeId)
+  const stable = candidates.filter((id) => uptimeMs(id) >= stableUptimeMs)
   if (stable.length > 0) return stable[roundRobinIndex % stable.length]!
-  return candidates.toSorted((left, right) => peerTracker.reachableSince(left) - peerTracker.reachableSince(right))[0]!
+  return candidates.toSorted((left, right) => uptimeMs(right) - uptimeMs(left))[0]!
 }
 
-/**
- * The other voters that get entries. A down peer is in the state `probe`. The recent-active flag is unsuitable, because
- * Raft clears it for all peers once per election timeout.
- */
-function connectedVoters({ node, peerTracker }: Replica): PeerId[] {
-  const { progress } = node
-  const isConnected = (id: PeerId) => progress.get(id)?.state === 'replicate' && !progress.get(id)!.isReplicationPaused
-  return peerTracker.others.filter(({ id, role }) => role === 'voter' && isConnected(id)).map(({ id }) => id)
+function connectedVoters({ peerTracker, followers }: Replica): PeerId[] {
+  return peerTracker.others.filter(({ id, role }) => role === 'voter' && followers.isCandidate(id)).map(({ id }) => id)
 }

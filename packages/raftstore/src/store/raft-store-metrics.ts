@@ -1,4 +1,5 @@
 import { type Clock, type Histogram, type Instant, MiB, noTelemetry, type Telemetry } from '@stratakv/core'
+import type { ElectionCause } from '../replica/replica-options.ts'
 
 /** Metrics of the poll loop, with the names in TiKV's components/raftstore/src/store/metrics.rs. */
 export interface RaftStoreMetrics {
@@ -8,6 +9,7 @@ export interface RaftStoreMetrics {
   recordAppend(durationMs: number): void
   /** Records a phase of a poll round that has just finished. */
   recordPoll(phase: 'tick' | 'ready', startedAt: Instant): void
+  readonly recordElection: (cause: ElectionCause) => void
   /** Entries by which a region's slowest peer is behind its leader. */
   readonly logLag: Histogram
 }
@@ -25,7 +27,15 @@ export function createRaftStoreMetrics(clock: Clock, telemetry: Telemetry = noTe
     help: 'Time that a poll round spends on ticks and on Ready states',
     labels: ['type'],
   })
+  const elections = telemetry.counter({
+    name: 'tikv_raftstore_election_total',
+    help: 'Elections that replicas on this store have won, by what started them',
+    labels: ['type'],
+  })
+  // Prometheus sees an increase only in a series that existed before.
+  for (const cause of ['failover', 'timeout', 'transfer', 'split'] satisfies ElectionCause[]) elections.add(0, cause)
   return {
+    recordElection: (cause) => elections.add(1, cause),
     now: () => clock.now(),
     recordAppend: (durationMs) => append.observe(durationMs / 1000),
     recordPoll: (phase, startedAt) => poll.observe((clock.now() - startedAt) / 1000, phase),

@@ -15,6 +15,7 @@ import {
 } from '@stratakv/core'
 import type { ApplyRatePolicy, WriteRateLimiter } from '@stratakv/flow-control/internal'
 import type { DiskSpaceGuard } from '../disk-space-guard.ts'
+import type { Liveness } from '../health/failure-detector.ts'
 import type { PeerTransport } from '../peer-message.ts'
 import type { MergeLimits } from '../replica/merge-readiness.ts'
 import type { ReplicaOptions } from '../replica/replica-options.ts'
@@ -48,6 +49,8 @@ export interface RaftStoreDeps {
   readonly onEngineError?: (error: Error) => void
   /** Called when an async callback of a region observer rejects. Must not throw. Default: the store stops. */
   readonly onObserverRejected?: (error: unknown) => void
+  /** Called when a store, which may be this one, becomes suspected of having failed, or stops being so. Must not throw. */
+  readonly onSuspicionChange?: (storeId: StoreId, liveness: Liveness) => void
   /** Schedules the store's next poll round. Must not run it synchronously. Default: `queueMicrotask`. */
   readonly schedule?: (run: () => void) => void
 }
@@ -67,6 +70,13 @@ export interface RaftStoreOptions extends ReplicaOptions {
   }
   readonly compaction: CompactionOptions
   readonly storeId: StoreId
+  /** `raftstore.store-failure-timeout`: a store that is silent or stalled for this long loses its leaders. */
+  readonly failureTimeoutMs: number
+  /**
+   * False only if no other store of the cluster can still be running version 0.2.0. The replicas then vote 1.65 s after the
+   * start, and otherwise after 10 s or more.
+   */
+  readonly hasLegacyStores: boolean
   /**
    * `raftstore.store-io-pool-size`: maximum number of log writes in flight. With 0, poll rounds are suspended during a
    * write.
@@ -94,14 +104,16 @@ export interface RaftStoreOptions extends ReplicaOptions {
 }
 
 /**
- * The defaults match TiKV 6.1, except that `storeIoPoolSize` is 1, so the log is written asynchronously. Some options
+ * The defaults match TiKV 6.1, except that `storeIoPoolSize` is 1, so the log is written asynchronously, and that the lease is short. Some options
  * have no TiKV config key.
  */
 export const defaultRaftStoreOptions: Omit<RaftStoreOptions, 'storeId' | 'snapshotDirectory'> = {
   baseTickMs: 1000,
   electionTicks: 10,
   heartbeatTicks: 2,
-  leaseMs: 9000,
+  leaseMs: 1500,
+  failureTimeoutMs: 2000,
+  hasLegacyStores: true,
   maxMessageBytes: MiB(1),
   maxInflightCount: 256,
   maxApplyingBytes: MiB(16),

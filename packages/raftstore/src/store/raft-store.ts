@@ -21,15 +21,18 @@ import { queueMicrotask } from '@stratakv/core/internal'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { DiskSpaceGuard } from '../disk-space-guard.ts'
 import { regionObserverError, StoreRemovedError, snapshotRejectedError } from '../errors.ts'
+import { FailureDetector, isSuspected } from '../health/failure-detector.ts'
+import { LivenessMonitor } from '../health/liveness-monitor.ts'
 import { ReplicationFlow } from '../health/replication-flow.ts'
 import { StoreHealth } from '../health/store-health.ts'
 import { dataEndKey, dataKey, outdatedStoreKey } from '../keys.ts'
-import type { PeerMessage } from '../peer-message.ts'
+import type { LivenessReport, PeerMessage } from '../peer-message.ts'
 import { RaftstoreError } from '../raftstore-error.ts'
 import { loadRegionRecords } from '../region-records.ts'
 import { isSoleVoter } from '../region-voters.ts'
 import { CommitLatencyHistogram } from '../replica/commit-latency-histogram.ts'
 import { replicationRejection } from '../replica/leader-decisions.ts'
+import { LeasePolicy } from '../replica/lease-policy.ts'
 import type { LoadedReplica } from '../replica/load-replica.ts'
 import type { Replica } from '../replica/replica.ts'
 import { type ReplicaView, replicaView } from '../replica/replica-view.ts'
@@ -42,6 +45,7 @@ import { ApplyResultHandler } from './apply-result-handler.ts'
 import { ApplyScheduler } from './apply-scheduler.ts'
 import { ConsistencyChecker } from './consistency-checker.ts'
 import { createReplica, type StoreContext } from './create-replica.ts'
+import { Failover } from './failover.ts'
 import { HotReadTracker } from './hot-read-tracker.ts'
 import { Inbox } from './inbox.ts'
 import { evictLeaders } from './leader-eviction.ts'
@@ -92,6 +96,9 @@ export class RaftStore {
   readonly #applyScheduler: ApplyScheduler
   /** @internal For this package and tests. */
   readonly health: StoreHealth
+  readonly #detector: FailureDetector
+  readonly #liveness: LivenessMonitor
+  readonly #failover: Failover
   readonly #flow: ReplicationFlow
   readonly #diskSpace: DiskSpaceGuard
   readonly #logGc: LogGcDriver
@@ -192,12 +199,31 @@ export class RaftStore {
       },
       { maxBatchBytes: options.maxApplyBatchBytes },
     )
+    const timeouts = { electionTimeoutMs, failureTimeoutMs: options.failureTimeoutMs }
     const canProbe = () => !this.#isStopped && !diskSpace.isLow
-    this.health = new StoreHealth(
-      { clock, writer, applyLoop: this.#applyLoop, flow: this.#flow, canProbe },
-      electionTimeoutMs,
-    )
+    this.health = new StoreHealth({ clock, writer, applyLoop: this.#applyLoop, flow: this.#flow, canProbe }, timeouts)
     const applyQuota = new ApplyQuota(replicas, logGc)
+    const leases = new LeasePolicy(clock, { ...options, electionTimeoutMs })
+    const detector = new FailureDetector(options.storeId)
+    this.#detector = detector
+    const failover = new Failover({ clock, replicas, detector, runGuarded: (run) => this.#runGuarded(run) }, timeouts)
+    this.#failover = failover
+    this.#liveness = new LivenessMonitor(
+      {
+        clock,
+        replicas,
+        detector,
+        health: this.health,
+        transport: deps.transport,
+        onChange: () => failover.onLivenessChange(),
+        onSuspicionChange: (storeId, liveness) => {
+          deps.onSuspicionChange?.(storeId, liveness)
+          if (isSuspected(liveness)) for (const replica of replicas.values()) replica.abortTransferTo(storeId)
+        },
+      },
+      options.failureTimeoutMs,
+    )
+
     const defer = deps.schedule ?? queueMicrotask
     const schedule = (run: () => void) => defer(() => this.#runGuarded(run))
     this.#applyScheduler = new ApplyScheduler(
@@ -232,11 +258,13 @@ export class RaftStore {
         snapshots: this.#snapshots,
         applyLoop: this.#applyLoop,
         writer,
+        leases,
       },
       {
         storeId: options.storeId,
         isStopped: () => this.#isStopped,
-        addReplica: (loaded, meta, isRestart = false) => this.#addReplica(loaded, meta, isRestart),
+        addReplica: (loaded, meta) => this.#addReplica(loaded, meta),
+        onCampaignHeld: (replica) => failover.add(replica),
         onRemoved: (replica) => {
           this.#poller.remove(replica)
           this.#consistency.onReplicaRemoved(replica.regionId)
@@ -256,9 +284,9 @@ export class RaftStore {
       metrics,
       isStopped: () => this.#isStopped,
     }
-    const addReplica = (loaded: LoadedReplica, meta: Peer) => this.#addReplica(loaded, meta, false)
+    const addReplica = (loaded: LoadedReplica, meta: Peer) => this.#addReplica(loaded, meta)
     this.#recovery = new UnsafeRecovery({ ...deps, ...commonDeps, addReplica })
-    this.#inbox = new Inbox(commonDeps)
+    this.#inbox = new Inbox({ ...commonDeps, failover })
     this.#poller = new RaftPoller({
       ...commonDeps,
       inbox: this.#inbox,
@@ -284,6 +312,9 @@ export class RaftStore {
       logEngine: deps.logEngine,
       diskSpace,
       applyQuota,
+      leases,
+      detector,
+      onElected: metrics.recordElection,
       health: this.health,
       flow: this.#flow,
       poller: this.#poller,
@@ -329,6 +360,7 @@ export class RaftStore {
     await store.#recovery.load()
     await store.#lifecycle.load(records)
     store.health.start(store.replicas.values())
+    store.#liveness.start()
     store.#ticker.scheduleNext()
     store.#purger.start()
     store.#spaceReclaimer.start()
@@ -462,8 +494,32 @@ export class RaftStore {
   /** Queues a message from another store for the next poll round. */
   receive(message: PeerMessage): void {
     if (this.#isStopped || this.#recovery.failedStores.has(message.from.storeId)) return
+    this.#liveness.onMessage(message)
     this.#inbox.add(message)
     this.#poller.schedule()
+  }
+
+  /** Handles another store's liveness report. */
+  receiveLiveness(report: LivenessReport): void {
+    if (this.#isStopped || this.#recovery.failedStores.has(report.from)) return
+    if (report.to === this.storeId) this.#liveness.onReport(report)
+  }
+
+  /** Tells the other stores and, with the next heartbeat, PD that this store is shutting down and takes no leaders. */
+  markStopping(): void {
+    this.health.markStopping()
+    if (!this.#isStopped) this.#liveness.report()
+  }
+
+  /**
+   * @internal For `RaftKv`, which must call it when a client needs the leader of a follower's region. Returns the leader,
+   * unless this store suspects it.
+   */
+  findLeader(replica: Replica): Peer | undefined {
+    replica.hibernation.wakeUp()
+    this.#failover.onRequest(replica)
+    const { leader } = replica
+    return leader === undefined || this.#detector.suspects(leader.storeId) ? undefined : leader
   }
 
   /**
@@ -493,6 +549,7 @@ export class RaftStore {
    */
   reportUnreachable(storeId: StoreId): void {
     if (this.#isStopped) return
+    this.#detector.onDisconnected(storeId)
     this.#runGuarded(() => {
       for (const replica of this.replicas.values()) replica.reportUnreachable(storeId)
     })
@@ -549,7 +606,8 @@ export class RaftStore {
    * @param regionIds default: all regions that this store leads
    */
   async evictLeaders(timeoutMs: number, regionIds?: ReadonlySet<RegionId>): Promise<void> {
-    return evictLeaders(this, timeoutMs, regionIds)
+    const { replicas, clock } = this
+    return evictLeaders({ replicas, clock, reachableMs: (id) => this.#liveness.reachableMs(id) }, timeoutMs, regionIds)
   }
 
   /**
@@ -649,7 +707,7 @@ export class RaftStore {
     const hasOtherVoter = ({ region }: RegionView) =>
       region.peers.some(({ storeId, role }) => storeId !== this.storeId && role !== 'learner')
     if (!this.views().some(hasOtherVoter)) return
-    await evictLeaders(this, this.#options.baseTickMs).catch(() => {})
+    await this.evictLeaders(this.#options.baseTickMs).catch(() => {})
     if (!this.#isClosed) this.#fail(error)
   }
 
@@ -665,7 +723,6 @@ export class RaftStore {
   async #close(): Promise<void> {
     this.#isClosed = true
     this.#ticker.close()
-    this.health.close()
     this.#applyScheduler.close()
     this.#compactor.close()
     this.#purger.close()
@@ -684,6 +741,7 @@ export class RaftStore {
   }
 
   #stopReplicas(): void {
+    for (const component of [this.health, this.#liveness, this.#failover]) component.close()
     const rejection = new StoreStoppedError(this.storeId, this.#failure && { cause: this.#failure })
     for (const replica of this.replicas.values()) replica.stop(rejection, 'failure')
   }
@@ -692,7 +750,6 @@ export class RaftStore {
     if (this.#failure !== undefined) return
     this.#failure = error
     this.#stopReplicas()
-    this.health.close()
     void this.#flow.close()
     this.#applyLoop.flush()
     if (error instanceof RaftstoreError && error.code === 'RAFTSTORE_OUTDATED_DIRECTORY') {
@@ -716,8 +773,8 @@ export class RaftStore {
     }
   }
 
-  #addReplica(loaded: LoadedReplica, meta: Peer, isRestart: boolean): Replica {
-    const replica = createReplica(loaded, meta, isRestart, this.#context, this.#options)
+  #addReplica(loaded: LoadedReplica, meta: Peer): Replica {
+    const replica = createReplica(loaded, meta, this.#context, this.#options)
     this.replicas.add(replica)
     return replica
   }

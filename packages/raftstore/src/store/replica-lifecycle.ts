@@ -13,6 +13,7 @@ import type { HardState, Snapshot } from '@stratakv/raft'
 import type { ApplyEffect } from '../apply/apply-entry.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import { isSoleVoter } from '../region-voters.ts'
+import type { LeasePolicy } from '../replica/lease-policy.ts'
 import {
   createUninitializedState,
   findRemovedPeer,
@@ -23,7 +24,7 @@ import {
   replicaFromSplit,
 } from '../replica/load-replica.ts'
 import type { Replica } from '../replica/replica.ts'
-import type { ReplicaReady } from '../replica/replica-options.ts'
+import type { ElectionCause, ReplicaReady } from '../replica/replica-options.ts'
 import type { IncomingSnapshot } from '../snapshot/apply-snapshot.ts'
 import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import { decodePeerId, peerIdKey, type RegionRecord, raftStateKey } from '../state-records.ts'
@@ -40,12 +41,15 @@ export interface ReplicaLifecycleDeps {
   readonly snapshots: SnapshotManager
   readonly applyLoop: ApplyLoop
   readonly writer: LogWriter
+  readonly leases: Pick<LeasePolicy, 'legacyHold'>
 }
 
 export interface ReplicaLifecycleHost {
   readonly storeId: StoreId
   readonly isStopped: () => boolean
-  readonly addReplica: (loaded: LoadedReplica, meta: Peer, isRestart?: boolean) => Replica
+  readonly addReplica: (loaded: LoadedReplica, meta: Peer) => Replica
+  /** Called for a replica that should campaign as soon as its hold has ended. */
+  readonly onCampaignHeld: (replica: Replica) => void
   /** Called when a replica has been stopped and must no longer be polled. */
   readonly onRemoved: (replica: Replica) => void
   readonly observers: RegionObservers
@@ -94,7 +98,7 @@ export class ReplicaLifecycle {
         continue
       }
       const loaded = await loadReplica(engine, logEngine, record)
-      const replica = this.#host.addReplica(loaded, meta ?? findRemovedPeer(loaded, storeId), true)
+      const replica = this.#host.addReplica(loaded, meta ?? findRemovedPeer(loaded, storeId))
       if (meta === undefined) removed.push(replica)
     }
 
@@ -110,7 +114,7 @@ export class ReplicaLifecycle {
 
     // No replica may run before all are loaded, because applying a merge or a split reads other replicas.
     for (const replica of removed) this.destroy(replica)
-    for (const replica of replicas.values()) this.#campaignIfSoleVoter(replica)
+    for (const replica of replicas.values()) this.#campaignIfSoleVoter(replica, 'failover')
   }
 
   /**
@@ -143,9 +147,7 @@ export class ReplicaLifecycle {
       // A split may have created the replica during the log engine read.
       if (this.#host.isStopped() || this.#deps.replicas.getIncludingInactive(regionId) !== undefined) return
       if (this.#pendingSplits.has(regionId)) return
-      // A peer with a nonzero term has run before, and may have renewed a leader's lease just before the restart. It
-      // is therefore created with `isRestart`, so that it does not vote right away.
-      const replica = this.#host.addReplica(createUninitializedState(regionId, hardState), to, hardState.term > 0)
+      const replica = this.#host.addReplica(createUninitializedState(regionId, hardState), to)
       replica.step(message)
     }
     const record = this.#deps.logEngine.get(regionId, raftStateKey)
@@ -164,19 +166,23 @@ export class ReplicaLifecycle {
   addSplitReplicas(region: Region, created: readonly Region[], shouldCampaign: boolean): void {
     const replicas = created.map((each) => this.#addSplitReplica(each))
     this.#host.observers.notify((observer) => observer.onRegionChange?.({ type: 'split', region, created }))
-    // Only the replicas on the parent leader's store campaign immediately. Those on other stores wait for an election
-    // timeout, because until then the parent region's leader may still read these keys under its lease.
-    if (shouldCampaign) for (const replica of replicas) replica?.campaign()
-    // A split that is replayed at startup may be applied before the parent has been elected.
-    for (const { id } of created) this.#campaignIfSoleVoter(this.#deps.replicas.get(id))
+    for (const replica of replicas) {
+      if (replica === undefined || isSoleVoter(replica.region, replica.meta)) continue
+      // Only the parent leader's store campaigns at once. The others also wait out any lease of version 0.2.0, under which
+      // that leader may read these keys until it has applied the split.
+      if (!shouldCampaign) replica.voteHold.delayCampaign(this.#deps.leases.legacyHold)
+      else if (replica.voteHold.allowsCampaign) replica.campaign('split')
+      else this.#host.onCampaignHeld(replica)
+    }
+    for (const { id } of created) this.#campaignIfSoleVoter(this.#deps.replicas.get(id), 'split')
   }
 
   /** No other replica can be the leader of such a region, so there is no reason to wait for an election timeout. */
-  #campaignIfSoleVoter(replica: Replica | undefined): void {
-    if (replica?.node.role === 'follower' && isSoleVoter(replica.region, replica.meta)) replica.campaign()
+  #campaignIfSoleVoter(replica: Replica | undefined, cause: ElectionCause): void {
+    if (replica?.node.role === 'follower' && isSoleVoter(replica.region, replica.meta)) replica.campaign(cause)
   }
 
-  /** Adds the replica of a region created by a split. Returns the replica only if it may campaign immediately. */
+  /** Adds the replica of a region created by a split. Returns `undefined` if this store gets none. */
   #addSplitReplica(region: Region): Replica | undefined {
     const reserved = this.#pendingSplits.get(region.id)
     if (reserved === undefined) return undefined
@@ -188,11 +194,10 @@ export class ReplicaLifecycle {
     const hardState = existing?.hardState ?? this.#uninitializedHardStates.get(region.id)
     existing?.stop(new RegionNotFoundError(region.id), 'replica-gone')
     if (existing !== undefined) this.#host.onRemoved(existing)
-    // The uninitialized replica may also have renewed a leader's lease by responding to that leader. The new replica
-    // does not know of that lease, so it must not campaign or vote right away.
-    const mayHaveRenewedLease = (existing?.node.leader ?? 0) !== 0 || this.#uninitializedHardStates.has(region.id)
-    const replica = this.#host.addReplica(replicaFromSplit(region, hardState), meta, mayHaveRenewedLease)
-    if (!reserved.mustDestroy) return mayHaveRenewedLease ? undefined : replica
+    const replica = this.#host.addReplica(replicaFromSplit(region, hardState), meta)
+    // It may also have backed a leader's lease.
+    if (existing !== undefined) replica.voteHold.extend(existing.voteHold.endsAt)
+    if (!reserved.mustDestroy) return replica
     this.destroy(replica)
     return undefined
   }
@@ -323,7 +328,9 @@ export class ReplicaLifecycle {
       hardState: { ...hardState, commit: position.index },
       entries: [],
     }
-    this.#host.addReplica(loaded, replica.meta, true).knownMergedInto = replica.knownMergedInto
+    const reopened = this.#host.addReplica(loaded, replica.meta)
+    reopened.knownMergedInto = replica.knownMergedInto
+    reopened.voteHold.extend(replica.voteHold.endsAt)
   }
 
   /** Resolves when no write of a stopped replica is in flight. */

@@ -1,4 +1,4 @@
-import { compareBytes, type Peer, type Region, type RegionEpoch, type RegionId } from '@stratakv/core'
+import { compareBytes, type Peer, type Region, type RegionEpoch, type RegionId, type StoreId } from '@stratakv/core'
 import { assert, checksInvariants, partitionPoint } from '@stratakv/core/internal'
 import { rangesOverlap } from '../key-range.ts'
 import type { PeerMessage } from '../peer-message.ts'
@@ -49,6 +49,7 @@ export class ReplicaTable {
   readonly #pendingVotes = new Map<RegionId, PeerMessage>()
   /** Initialized replicas by ascending start key. Rebuilt lazily after a change. */
   #ordered: OrderedReplicas | undefined
+  #storeIds: Set<StoreId> | undefined
 
   /** Returns the active replica of a region. */
   get(regionId: RegionId): Replica | undefined {
@@ -58,6 +59,15 @@ export class ReplicaTable {
   /** Number of replicas on this store. */
   get size(): number {
     return this.#replicas.size
+  }
+
+  /** The stores that have a peer of a region on this store, including this one. */
+  get storeIds(): ReadonlySet<StoreId> {
+    if (this.#storeIds !== undefined) return this.#storeIds
+    this.#storeIds = new Set()
+    for (const { region } of this.#replicas.values())
+      for (const { storeId } of region.peers) this.#storeIds.add(storeId)
+    return this.#storeIds
   }
 
   /** The active replicas, in no particular order. Replicas may be added and removed during the iteration. */
@@ -121,19 +131,20 @@ export class ReplicaTable {
 
   add(replica: Replica): void {
     this.#replicas.set(replica.regionId, replica)
-    this.#ordered = undefined
+    this.invalidateOrder()
   }
 
-  /** Drops the cached sort order. Must be called when a replica's range or epoch has changed. */
+  /** Drops the cached sort order and `storeIds`. Must be called when a replica's range or epoch has changed. */
   invalidateOrder(): void {
     this.#ordered = undefined
+    this.#storeIds = undefined
   }
 
   /** Replaces the replica with a tombstone. `peer` is the replica's own peer, if known. */
   markTombstone(peer: Peer | undefined, tombstone: Tombstone): void {
     const { id } = tombstone.region
     this.#replicas.delete(id)
-    this.#ordered = undefined
+    this.invalidateOrder()
     this.#tombstones.set(id, tombstone)
     if (peer !== undefined) this.markRemovedUpTo(id, peer.id)
   }

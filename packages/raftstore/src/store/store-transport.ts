@@ -1,7 +1,13 @@
 import type { StoreId, Transport, TransportReceiver } from '@stratakv/core'
-import type { PeerMessage, PeerTransport } from '../peer-message.ts'
+import type { LivenessReport, PeerMessage, PeerTransport } from '../peer-message.ts'
 import { RaftstoreError } from '../raftstore-error.ts'
-import { decodePeerMessage, encodePeerMessage } from '../wire/peer-message-codec.ts'
+import {
+  decodePeerMessage,
+  decodeStoreMessage,
+  encodeLivenessReport,
+  encodePeerMessage,
+  livenessRegionId,
+} from '../wire/peer-message-codec.ts'
 import type { RaftStore } from './raft-store.ts'
 
 export interface StoreTransportEvents {
@@ -32,28 +38,19 @@ export class StoreTransport implements PeerTransport {
 
   /** Starts the transport and delivers incoming messages to `store`. */
   deliverTo(store: RaftStore): void {
-    const decodeChecked = (from: StoreId, bytes: Uint8Array): PeerMessage => {
-      const message = decodePeerMessage(bytes)
-      if (message.from.storeId !== from) {
-        throw new RaftstoreError(
-          'RAFTSTORE_SENDER_MISMATCH',
-          `store ${from} sent a message that claims to be from store ${message.from.storeId}`,
-        )
-      }
-      return message
-    }
-
     const receiver: TransportReceiver = {
       onMessage: (from, bytes) => {
         try {
-          store.receive(decodeChecked(from, bytes))
+          const message = checkSender(from, decodeStoreMessage(bytes))
+          if ('state' in message) store.receiveLiveness(message)
+          else store.receive(message)
         } catch (error) {
           this.#events.onRejected?.(from, error as Error)
         }
       },
       onSnapshot: async (from, header, chunks) => {
         try {
-          await store.receiveSnapshot(decodeChecked(from, header), chunks)
+          await store.receiveSnapshot(checkSender(from, decodePeerMessage(header)), chunks)
         } catch (error) {
           this.#events.onRejected?.(from, error as Error)
           throw error
@@ -68,10 +65,23 @@ export class StoreTransport implements PeerTransport {
     this.#transport.send(message.to.storeId, message.regionId, encodePeerMessage(message))
   }
 
+  sendLiveness(report: LivenessReport): void {
+    this.#transport.send(report.to, livenessRegionId, encodeLivenessReport(report))
+  }
+
   sendSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>, done: (isAccepted: boolean) => void): void {
     const content = { open: () => chunks }
     this.#transport
       .sendSnapshot(message.to.storeId, message.regionId, encodePeerMessage(message), content)
       .then((outcome) => done(outcome === 'accepted'))
   }
+}
+
+function checkSender<M extends PeerMessage | LivenessReport>(from: StoreId, message: M): M {
+  const claimed = typeof message.from === 'number' ? message.from : message.from.storeId
+  if (claimed === from) return message
+  throw new RaftstoreError(
+    'RAFTSTORE_SENDER_MISMATCH',
+    `store ${from} sent a message that claims to be from store ${claimed}`,
+  )
 }

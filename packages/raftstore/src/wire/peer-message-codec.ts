@@ -3,10 +3,17 @@ import { isError } from '@stratakv/core/internal'
 import { peerFromMessage, peerToMessage, regionFromMessage, regionToMessage } from '@stratakv/proto'
 import * as diskUsagePb from '@stratakv/proto/disk-usage'
 import { RegionEpoch } from '@stratakv/proto/metapb'
-import { ExtraMessage, ExtraMessageType, RaftMessage } from '@stratakv/proto/raft-serverpb'
-import { messageFromProto, messageToProto } from '@stratakv/raft/internal'
+import { ExtraMessage, ExtraMessageType, RaftMessage, StoreLivenessState } from '@stratakv/proto/raft-serverpb'
+import { messageFromProto, messageToProto, newMessage } from '@stratakv/raft/internal'
 import type { DiskUsage } from '../disk-space-guard.ts'
-import { type ExtraMessageKind, type PeerMessage, type PeerStatus, unknownStatus } from '../peer-message.ts'
+import type { StoreState } from '../health/store-health.ts'
+import {
+  type ExtraMessageKind,
+  type LivenessReport,
+  type PeerMessage,
+  type PeerStatus,
+  unknownStatus,
+} from '../peer-message.ts'
 import { RaftstoreError } from '../raftstore-error.ts'
 
 const extraTypes: Readonly<Record<ExtraMessageKind, ExtraMessageType>> = {
@@ -25,6 +32,20 @@ const diskUsageNumbers: Readonly<Record<DiskUsage, diskUsagePb.DiskUsage>> = {
 const diskUsagesByNumber = new Map(
   Object.entries(diskUsageNumbers).map(([usage, number]) => [number, usage as DiskUsage]),
 )
+
+const storeStateNumbers: Readonly<Record<StoreState, StoreLivenessState>> = {
+  normal: StoreLivenessState.StoreNormal,
+  'catching-up': StoreLivenessState.StoreCatchingUp,
+  backlogged: StoreLivenessState.StoreBacklogged,
+  stalled: StoreLivenessState.StoreStalled,
+  stopping: StoreLivenessState.StoreStopping,
+}
+const storeStatesByNumber = new Map(
+  Object.entries(storeStateNumbers).map(([state, number]) => [number, state as StoreState]),
+)
+
+/** A liveness report poses as a heartbeat for this region. No store has it, so version 0.2.0 drops it without a warning. */
+export const livenessRegionId = Number.MAX_SAFE_INTEGER
 
 function peerMessageError(detail: string, options?: ErrorOptions): RaftstoreError {
   return new RaftstoreError(
@@ -65,14 +86,40 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       spareBytesPerSecond: status.limits?.spareBytesPerSecond ?? 0,
       windowBytes: status.limits?.windowBytes ?? 0,
       defersSnapshots: status.defersSnapshots,
+      leaseMs: status.leaseMs ?? 0,
+    }),
+  )
+}
+
+export function encodeLivenessReport({ from, to, state, silentStoreIds }: LivenessReport): Uint8Array {
+  return RaftMessage.encode(
+    RaftMessage.create({
+      regionId: livenessRegionId,
+      fromPeer: peerToMessage({ id: 1, storeId: from, role: 'voter' }),
+      toPeer: peerToMessage({ id: 1, storeId: to, role: 'voter' }),
+      message: messageToProto(newMessage('heartbeat', 1, 1, 0)),
+      liveness: { state: storeStateNumbers[state], silentStoreIds: [...silentStoreIds] },
     }),
   )
 }
 
 /** @throws RAFTSTORE_PEER_MESSAGE if the bytes are not a RaftMessage, or a field is missing or invalid */
 export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
+  const message = decodeStoreMessage(bytes)
+  if ('state' in message) throw peerMessageError('a liveness report is for no region')
+  return message
+}
+
+/** Like `decodePeerMessage`, but also accepts a liveness report. */
+export function decodeStoreMessage(bytes: Uint8Array): PeerMessage | LivenessReport {
   try {
-    return fromRaftMessage(RaftMessage.decode(bytes, new FieldBudget()))
+    const record = RaftMessage.decode(bytes, new FieldBudget())
+    const message = fromRaftMessage(record)
+    if (record.liveness === undefined) return message
+    const { state: stateNumber, silentStoreIds } = record.liveness
+    const state = storeStatesByNumber.get(stateNumber)
+    if (state === undefined) throw peerMessageError(`unknown store state ${stateNumber}`)
+    return { from: message.from.storeId, to: message.to.storeId, state, silentStoreIds }
   } catch (cause) {
     if ((cause instanceof RaftstoreError && cause.code === 'RAFTSTORE_PEER_MESSAGE') || !isError(cause)) throw cause
     throw peerMessageError(cause.message, { cause })
@@ -116,14 +163,15 @@ function fromRaftMessage(record: RaftMessage): PeerMessage {
 }
 
 function parseStatus(record: RaftMessage): PeerStatus | undefined {
-  const { appliedIndex, isBehind, dropsEntries, isLogTooLong, defersSnapshots } = record
+  const { appliedIndex, isBehind, dropsEntries, isLogTooLong, defersSnapshots, leaseMs } = record
   const diskUsage = diskUsagesByNumber.get(record.diskUsage)
   if (diskUsage === undefined) throw peerMessageError(`unknown disk usage ${record.diskUsage}`)
   const { bytesPerSecond, spareBytesPerSecond, windowBytes } = record
   const limits = bytesPerSecond === 0 ? undefined : { bytesPerSecond, spareBytesPerSecond, windowBytes }
 
   const hasFlags = isBehind || dropsEntries || isLogTooLong || defersSnapshots
-  if (appliedIndex === 0 && !hasFlags && diskUsage === 'normal' && limits === undefined) return undefined
+  if (appliedIndex === 0 && leaseMs === 0 && !hasFlags && diskUsage === 'normal' && limits === undefined)
+    return undefined
   return {
     appliedIndex: appliedIndex || undefined,
     isBehind,
@@ -132,6 +180,7 @@ function parseStatus(record: RaftMessage): PeerStatus | undefined {
     isLogTooLong,
     limits,
     defersSnapshots,
+    leaseMs: leaseMs || undefined,
   }
 }
 

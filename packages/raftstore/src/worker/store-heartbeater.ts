@@ -118,7 +118,7 @@ export class StoreHeartbeater {
    * shutdown. Does not wait for the response, because PD may be unreachable.
    */
   reportShutdown(): void {
-    this.#deps.store.health.markStopping()
+    this.#deps.store.markStopping()
     this.#sendHeartbeat().catch(() => {})
   }
 

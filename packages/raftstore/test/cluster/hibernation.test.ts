@@ -9,7 +9,8 @@ const put = { type: 'put', cf: 'default', key: Uint8Array.of(0x61), value: Uint8
 
 /** Three stores whose region is hibernating. */
 async function startHibernating() {
-  const options = { hibernation: { isEnabled: true, staleCheckTicks } }
+  // These tests are about Raft's own timers, which the failure detector must not forestall.
+  const options = { hibernation: { isEnabled: true, staleCheckTicks }, failureTimeoutMs: 600_000 }
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, options })
   await cluster.clock.advance(electionMs)
   await write(cluster)

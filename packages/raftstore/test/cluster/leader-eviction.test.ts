@@ -64,6 +64,7 @@ describe('a store that is about to close', () => {
     const leaders = () => regionIds.map((id) => cluster.leaderOf(id)!.store.id)
     expect(leaders()).toEqual(Array(4).fill(leader.id))
     await cluster.clock.settle(leader.store.evictLeaders(5000), 5000)
+    await cluster.clock.advance(baseTickMs)
     const others = cluster.stores.map(({ id }) => id).filter((id) => id !== leader.id)
     expect(leaders().sort()).toEqual([...others, ...others].sort())
     await cluster.close()

@@ -23,7 +23,8 @@ const read: ReplicaRead = { readTs: 7n, ranges: [{ start: key, end: Uint8Array.o
 let cluster: SimulatedCluster
 
 async function start(isHibernating = false): Promise<void> {
-  const options = { hibernation: { isEnabled: isHibernating, staleCheckTicks: 100 } }
+  // A leader whose disk hangs must stay in place.
+  const options = { hibernation: { isEnabled: isHibernating, staleCheckTicks: 100 }, failureTimeoutMs: 600_000 }
   cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, options })
   await cluster.clock.advance(electionMs)
   await write(1)

@@ -91,6 +91,7 @@ export class SimulatedCluster {
     const held: { store?: RaftStore } = {}
     const transport = this.network.attach(id, {
       receive: (message) => held.store?.receive(message),
+      receiveLiveness: (report) => held.store?.receiveLiveness(report),
       async takeSnapshot(message, chunks) {
         if (held.store === undefined) throw new Error('not open yet')
         await held.store.receiveSnapshot(message, chunks)

@@ -1,10 +1,16 @@
 import { type Clock, randomBelow, randomFraction, type SeededRandom, type StoreId, sleep } from '@stratakv/core'
-import type { PeerMessage, PeerTransport } from '../../src/peer-message.ts'
-import { decodePeerMessage, encodePeerMessage } from '../../src/wire/peer-message-codec.ts'
+import type { LivenessReport, PeerMessage, PeerTransport } from '../../src/peer-message.ts'
+import {
+  decodePeerMessage,
+  decodeStoreMessage,
+  encodeLivenessReport,
+  encodePeerMessage,
+} from '../../src/wire/peer-message-codec.ts'
 
 /** The receiving side of a store. */
 export interface NetworkReceiver {
   receive(message: PeerMessage): void
+  receiveLiveness(report: LivenessReport): void
   takeSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void>
 }
 
@@ -12,6 +18,7 @@ export interface NetworkReceiver {
 export class SimulatedNetwork {
   readonly #clock: Clock
   readonly #random: SeededRandom
+  readonly #livenessRandom: SeededRandom
   readonly #receivers = new Map<StoreId, NetworkReceiver>()
   readonly #cut = new Set<string>()
   latencyMs = 1
@@ -20,6 +27,7 @@ export class SimulatedNetwork {
   duplicateRate = 0
   /** True for messages that are always lost. */
   isLost: (message: PeerMessage) => boolean = () => false
+  /** Does not include liveness reports. */
   sentCount = 0
   snapshotCount = 0
   /** Number of upcoming snapshots to corrupt, by flipping one bit in each chunk. */
@@ -30,12 +38,14 @@ export class SimulatedNetwork {
   constructor(clock: Clock, random: SeededRandom) {
     this.#clock = clock
     this.#random = random
+    this.#livenessRandom = random.fork('liveness')
   }
 
   attach(storeId: StoreId, receiver: NetworkReceiver): PeerTransport {
     this.#receivers.set(storeId, receiver)
     return {
       send: (message) => this.#send(storeId, message),
+      sendLiveness: (report) => this.#sendLiveness(report),
       sendSnapshot: (message, chunks, done) => {
         this.#sendSnapshot(storeId, message, chunks).then(
           () => done(true),
@@ -74,6 +84,16 @@ export class SimulatedNetwork {
         if (!this.#cut.has(`${from}>${to}`)) this.#receivers.get(to)?.receive(decodePeerMessage(bytes))
       })
     }
+  }
+
+  #sendLiveness(report: LivenessReport): void {
+    const link = `${report.from}>${report.to}`
+    if (this.#cut.has(link) || randomFraction(this.#livenessRandom) < this.dropRate) return
+    const bytes = encodeLivenessReport(report)
+    this.#clock.after(this.latencyMs, () => {
+      if (!this.#cut.has(link))
+        this.#receivers.get(report.to)?.receiveLiveness(decodeStoreMessage(bytes) as LivenessReport)
+    })
   }
 
   async #sendSnapshot(from: StoreId, message: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {

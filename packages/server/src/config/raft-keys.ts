@@ -10,12 +10,17 @@ export const raftKeys = {
   'raftstore.raft-election-timeout-ticks': integer(
     10,
     { min: 3, max: 10_000 },
-    'Election timeout in ticks. The actual timeout is randomized, up to twice this value. It must be the same on all stores and greater than raft-heartbeat-ticks.',
+    'Election timeout in ticks. The actual timeout is randomized, up to twice this value. It must be greater than raft-heartbeat-ticks. A failed store is replaced sooner: see store-failure-timeout.',
   ),
   'raftstore.raft-store-max-leader-lease': duration(
-    '9s',
+    '1500ms',
     '0s',
-    'Maximum leader lease, during which a leader serves reads locally. It is capped at the election timeout minus one tick.',
+    "Maximum leader lease, during which a leader serves reads locally. It is capped at 1.5 s, and below the election timeout. TiKV's is 9 s, which every failover would have to wait for.",
+  ),
+  'raftstore.store-failure-timeout': duration(
+    '2s',
+    '200ms',
+    'A store loses its leaders when it has been silent for this long, or its disk has stalled. A higher value tolerates longer pauses, and makes each failover slower. Not in TiKV.',
   ),
   'raftstore.raft-entry-max-size': size(
     '8MiB',

@@ -1,4 +1,3 @@
-import type { StoreId } from '@stratakv/core'
 import { type PdConfig, pdOptions } from '@stratakv/pd-server'
 import type { RaftEngineOptions } from '@stratakv/raft-engine'
 import { defaultRaftStoreOptions, type PdWorkerOptions, type RaftStoreOptions } from '@stratakv/raftstore'
@@ -9,7 +8,7 @@ import { type Config, configKeys } from './keys.ts'
 /** Maps the `raftstore.*` config keys to `RaftStore` options. @throws ConfigValueError for conflicting values */
 export function raftStoreOptions(
   config: Config,
-  store: { readonly storeId: StoreId; readonly snapshotDirectory: string },
+  store: Pick<RaftStoreOptions, 'storeId' | 'snapshotDirectory'> & { readonly hasLegacyStores?: boolean },
   logDiskBytes = Number.POSITIVE_INFINITY,
 ): RaftStoreOptions {
   const baseTickMs = config['raftstore.raft-base-tick-interval']
@@ -29,7 +28,8 @@ export function raftStoreOptions(
     baseTickMs,
     electionTicks,
     heartbeatTicks,
-    leaseMs: Math.min(config['raftstore.raft-store-max-leader-lease'], (electionTicks - 1) * baseTickMs),
+    leaseMs: config['raftstore.raft-store-max-leader-lease'],
+    failureTimeoutMs: config['raftstore.store-failure-timeout'],
     maxMessageBytes: config['raftstore.raft-max-size-per-msg'],
     maxInflightCount: config['raftstore.raft-max-inflight-msgs'],
     hibernation: {

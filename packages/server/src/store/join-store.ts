@@ -14,6 +14,7 @@ import type { NodeContext } from '../contracts/module.ts'
 import { StartCount } from '../data-directory/start-count.ts'
 import { createPart } from '../parts/parts.ts'
 import type { NodeRuntime } from '../runtime/runtime.ts'
+import { productVersion } from '../runtime/version.ts'
 import { apiVersionFromConfig } from './api-version.ts'
 import {
   checkClusterAllowsSwitch,
@@ -60,7 +61,8 @@ export async function joinStore(
     peerAddress: '',
     statusAddress: advertisable(config['server.advertise-status-addr'] || config['server.status-addr']),
     version: config['server.advertise-version'],
-    gitHash: '',
+    // Must not be empty: see `hasLegacyStores`.
+    gitHash: `stratakv-${productVersion}`,
     state: 'up',
     labels: Object.entries(config['server.labels']).map(([key, value]) => ({ key, value })),
     startTimestamp: Math.floor(context.clock.unixMs() / 1000),
@@ -100,6 +102,8 @@ export async function joinStore(
     identity: { clusterId, storeId },
     description,
     advertisable,
+    // Only version 0.2.0 and earlier register without a Git hash.
+    hasLegacyStores: others.some(({ gitHash }) => gitHash === ''),
     startCount: isPdShared ? startsOf(storeId) : undefined,
     apiVersion,
     workerOptions,

@@ -1,7 +1,16 @@
-import { type ApiVersion, EnginePoisonedError, KiB, type Logger, type MethodBinding, MiB } from '@stratakv/core'
+import {
+  type ApiVersion,
+  EnginePoisonedError,
+  KiB,
+  type Logger,
+  type MethodBinding,
+  MiB,
+  type StoreId,
+} from '@stratakv/core'
 import { setImmediate, withComponent } from '@stratakv/core/internal'
 import { openRecordCache } from '@stratakv/mvcc'
 import {
+  type Liveness,
   openWriteBackEngine,
   RaftKv,
   RaftStore,
@@ -40,7 +49,11 @@ function writeBackOptions(capacityBytes: number): WriteBackEngineOptions {
 export type Replication = Awaited<ReturnType<typeof openReplication>>
 
 /** Opens the Raft layer, with its transport and its lock table. */
-export async function openReplication(runtime: NodeRuntime, deps: StoreDeps, { identity, apiVersion }: JoinedStore) {
+export async function openReplication(
+  runtime: NodeRuntime,
+  deps: StoreDeps,
+  { identity, apiVersion, hasLegacyStores }: JoinedStore,
+) {
   const { parts, context, modules, stack } = runtime
   const { clock, telemetry } = context
   const { directory } = deps
@@ -81,6 +94,7 @@ export async function openReplication(runtime: NodeRuntime, deps: StoreDeps, { i
       diskSpace: diskSpaceGuard,
       onEngineError: (error) => logger.error('storage engine error', { error: String(error) }),
       onObserverRejected: (error) => logger.error('an async region observer rejected', { error: String(error) }),
+      onSuspicionChange: (storeId, liveness) => logSuspicion(logger, storeId, liveness),
       onSnapshotCorrupted: (regionId, error) =>
         logger.warn('snapshot file is corrupted; requesting it again (check the disk)', {
           regionId,
@@ -89,7 +103,7 @@ export async function openReplication(runtime: NodeRuntime, deps: StoreDeps, { i
     },
     raftStoreOptions(
       config,
-      { storeId: identity.storeId, snapshotDirectory: directory?.snapshotPath ?? '/snap' },
+      { storeId: identity.storeId, snapshotDirectory: directory?.snapshotPath ?? '/snap', hasLegacyStores },
       disks.logDiskBytes,
     ),
   )
@@ -162,6 +176,18 @@ async function openTransport(
   const methods = transport.methods ?? defaultMethods
   modules.claimMethods('part transport', methods)
   return { transport, methods }
+}
+
+const suspicions: Partial<Record<Liveness, string>> = {
+  silent: 'nothing has arrived from it',
+  deaf: 'it receives nothing from this store',
+  stalled: 'a write to its disk has stalled',
+}
+
+function logSuspicion(logger: Logger, storeId: StoreId, liveness: Liveness): void {
+  const reason = suspicions[liveness]
+  if (reason === undefined) logger.info('a store is no longer suspected', { storeId })
+  else logger.warn('a store is suspected to have failed', { storeId, reason })
 }
 
 function logFailure(logger: Logger, error: Error): Error {

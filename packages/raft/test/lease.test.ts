@@ -1,0 +1,73 @@
+import { InvalidArgumentError } from '@stratakv/core'
+import { describe, expect, it } from 'vitest'
+import { Lease, VoteHold } from '../src/index.ts'
+
+const term = 5
+const epochMs = 1_700_000_000_000
+/** Both clocks, when they agree. */
+const at = (ms: number) => ({ at: ms, unixMs: epochMs + ms })
+
+function leaseFrom(ms: number): Lease {
+  const lease = new Lease(1000)
+  lease.renew(term, at(ms))
+  return lease
+}
+
+describe('a lease', () => {
+  it('lasts for its duration, in its term only', () => {
+    expect(leaseFrom(0).isValid(term, at(999))).toBe(true)
+    expect(leaseFrom(0).isValid(term, at(1000))).toBe(false)
+    expect(leaseFrom(0).isValid(term + 1, at(1))).toBe(false)
+  })
+
+  it('ends if the monotonic clock has stopped, or the wall clock has stepped back', () => {
+    expect(leaseFrom(0).isValid(term, { at: 1, unixMs: epochMs + 1000 })).toBe(false)
+    expect(leaseFrom(0).isValid(term, { at: 1000, unixMs: epochMs - 5000 })).toBe(false)
+  })
+
+  it('is shortened by the strictest voter that has responded since its start', () => {
+    const lease = leaseFrom(0)
+    lease.limit(100, 10)
+    lease.limit(500, 20)
+    expect(lease.isValid(term, at(99))).toBe(true)
+    expect(lease.isValid(term, at(100))).toBe(false)
+
+    lease.renew(term, at(15))
+    expect(lease.isValid(term, at(600))).toBe(false)
+  })
+
+  it('has its whole duration again when it starts after the last such response', () => {
+    const lease = leaseFrom(0)
+    lease.limit(0, 10)
+    lease.renew(term, at(11))
+    expect(lease.isValid(term, at(1010))).toBe(true)
+  })
+
+  it('cannot be renewed in a term in which it was revoked', () => {
+    const lease = leaseFrom(0)
+    lease.revoke(term)
+    lease.renew(term, at(1))
+    expect(lease.isValid(term, at(2))).toBe(false)
+  })
+})
+
+describe('a vote hold', () => {
+  it('is never shortened', () => {
+    const hold = new VoteHold({ now: () => 50 })
+    hold.extend(100)
+    hold.extend(10)
+    expect(hold.allowsVote).toBe(false)
+    expect(hold.allowsCampaign).toBe(false)
+  })
+
+  it('can delay the campaign alone', () => {
+    const hold = new VoteHold({ now: () => 50 })
+    hold.delayCampaign(100)
+    expect(hold.allowsVote).toBe(true)
+    expect(hold.allowsCampaign).toBe(false)
+  })
+
+  it('needs a clock', () => {
+    expect(() => new VoteHold(10 as never)).toThrow(InvalidArgumentError)
+  })
+})
