@@ -41,7 +41,13 @@ export const configurationFeatures: readonly Feature[] = [
     'coprocessor.region-max-keys': 150,
     'coprocessor.region-split-keys': 100,
   })),
-  { name: 'clock-drift', kind: 'setup', probability: 0.5, create: () => ({ cluster: { maxDrift: 0.02 } }) },
+  // Leases allow for clock rates that differ by a factor of 1.1.
+  { name: 'clock-drift', kind: 'setup', probability: 0.5, create: () => ({ cluster: { maxDrift: 0.047 } }) },
+  // Below the lease and the election timeout, so that only the vote holds keep elections out of a lease.
+  createConfigFeature('fast-failover', 0.6, (random) => ({
+    'raftstore.store-failure-timeout': pick(random, [200, 400, 800]),
+  })),
+  { name: 'mixed-settings', kind: 'setup', probability: 0.3, create: () => ({ cluster: { hasMixedTimeouts: true } }) },
   {
     name: 'tiny-limits',
     kind: 'setup',

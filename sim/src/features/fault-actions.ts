@@ -31,10 +31,15 @@ export function isolateWithClients(context: FeatureContext, { host }: Machine): 
 /**
  * Isolates and pauses the machine, so that it resumes with an expired lease after the others have elected a new leader.
  */
-export async function isolateAndPause(context: FeatureContext, machine: Machine, minPausedMs: number): Promise<void> {
+export async function isolateAndPause(
+  context: FeatureContext,
+  machine: Machine,
+  minPausedMs: number,
+  how: 'pause' | 'suspend' = 'pause',
+): Promise<void> {
   const { cluster, random } = context
   isolateWithClients(context, machine)
-  machine.clock.pause()
+  machine.clock[how]()
   await cluster.clock.advance(minPausedMs + randomBelow(random, 2500))
   machine.clock.resume()
   await cluster.clock.advance(1000)

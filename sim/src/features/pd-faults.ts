@@ -51,6 +51,10 @@ function memberFaults(context: FeatureContext): Fault[] {
     // The pause is kept shorter than the TSO window. After the window ends, a member cannot allocate timestamps even
     // if it still considers itself the leader, so a longer pause would not test the lease check.
     fault('PD member paused and isolated with clients', () => isolateAndPause(context, victim, 1200)),
+    fault('PD member suspended and isolated with clients', () => isolateAndPause(context, victim, 1200, 'suspend')),
+    fault('PD member hung disk', () => {
+      victim.disk.behavior.isHung = true
+    }),
     fault('PD member power cut', () => crashAndRestart(context, victim)),
     fault('PD member slow disk', () => {
       victim.disk.behavior.syncMs = 20 + randomBelow(random, 1000)

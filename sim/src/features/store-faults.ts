@@ -75,6 +75,25 @@ export const storeFaultFeatures: readonly Feature[] = [
     fault('leader paused and isolated with clients', () => isolateAndPause(context, pickLeaderStore(context), 2500)),
     fault('wall clock jump', () => jumpWallClock(context, victim)),
   ]),
+  createFaultFeature('suspensions', 0.2, (context, victim) => [
+    fault('store suspended', () => {
+      victim.clock.suspend()
+      context.cluster.clock.after(100 + randomBelow(context.random, 4000), () => victim.clock.resume())
+    }),
+    fault('leader suspended and isolated with clients', () =>
+      isolateAndPause(context, pickLeaderStore(context), 2500, 'suspend'),
+    ),
+  ]),
+  createFaultFeature('hung-disks', 0.2, (context, victim) => [
+    fault('hung disk', () => {
+      victim.disk.behavior.isHung = true
+      return context.cluster.clock.advance(randomBelow(context.random, 4000))
+    }),
+    fault('hung engine', () => {
+      victim.disk.behavior.isEngineHung = true
+      return context.cluster.clock.advance(randomBelow(context.random, 4000))
+    }),
+  ]),
   createFaultFeature('slow-disks', 0.3, (context, victim) => {
     const { cluster, random } = context
     return [

@@ -19,6 +19,10 @@ import type { ProcessClock } from './process-clock.ts'
 export interface DiskBehavior {
   /** Mean sync latency. */
   syncMs: number
+  /** While it is set, no sync finishes. */
+  isHung: boolean
+  /** While it is set, no write to the KV engine finishes, as if that had a disk of its own. */
+  isEngineHung: boolean
   /** Probability that a write or sync fails with EIO or ENOSPC. */
   errorRate: number
   /**
@@ -39,6 +43,8 @@ export interface DiskBehavior {
 /** A disk without faults. */
 export const healthyDisk: DiskBehavior = {
   syncMs: 0.5,
+  isHung: false,
+  isEngineHung: false,
   errorRate: 0,
   lateSyncErrorRate: 0,
   readMs: 0,
@@ -46,6 +52,8 @@ export const healthyDisk: DiskBehavior = {
   engineBytesPerSecond: Number.POSITIVE_INFINITY,
   availableBytes: GiB(100),
 }
+
+const hungPollMs = 50
 
 const mutatingOperations: ReadonlySet<FileOperation> = new Set([
   'write',
@@ -81,11 +89,13 @@ export class MachineDisk {
 
   /** Resolves after the time that the KV engine needs for a write of this size; `undefined` if it needs none. */
   engineWriteDelay(clock: ProcessClock, sizeBytes: number): Promise<void> | undefined {
-    return this.behavior.engineBytesPerSecond === Number.POSITIVE_INFINITY ? undefined : this.#pace(clock, sizeBytes)
+    const { engineBytesPerSecond, isEngineHung } = this.behavior
+    return engineBytesPerSecond === Number.POSITIVE_INFINITY && !isEngineHung ? undefined : this.#pace(clock, sizeBytes)
   }
 
   /** In steps, so that a write in progress notices that the disk has recovered. */
   async #pace(clock: ProcessClock, sizeBytes: number): Promise<void> {
+    while (this.behavior.isEngineHung) await sleep(clock, hungPollMs)
     for (let leftBytes = sizeBytes; leftBytes > 0; ) {
       const { engineBytesPerSecond } = this.behavior
       await sleep(clock, 1000 * Math.min(1, leftBytes / engineBytesPerSecond))
@@ -107,6 +117,7 @@ export class MachineDisk {
         randomFraction(this.#random) < this.behavior.errorRate
       if (syncOperations.has(call.operation))
         await sleep(this.#globalClock, this.behavior.syncMs * (0.5 + randomFraction(this.#random)))
+      while (this.behavior.isHung && syncOperations.has(call.operation)) await sleep(clock, hungPollMs)
       if (clock.isKilled) return new Promise(() => {})
       if (isFailing) throw this.#createIoError(call)
       const result = await run()

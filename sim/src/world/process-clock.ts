@@ -20,6 +20,9 @@ export class ProcessClock implements Clock {
   #state: 'running' | 'paused' | 'killed' = 'running'
   /** Timers that became due during a pause, in order. */
   #dueCallbacks: (() => void)[] = []
+  /** The global time at which the current suspension began, and the total duration of the earlier ones. */
+  #suspendedAt: Instant | undefined
+  #suspendedMs = 0
 
   constructor(globalClock: Clock, options: ProcessClockOptions) {
     this.#globalClock = globalClock
@@ -33,7 +36,7 @@ export class ProcessClock implements Clock {
   }
 
   now(): Instant {
-    return (this.#globalClock.now() - this.#startedAt) * this.#rate
+    return ((this.#suspendedAt ?? this.#globalClock.now()) - this.#startedAt - this.#suspendedMs) * this.#rate
   }
 
   unixMs(): number {
@@ -46,12 +49,16 @@ export class ProcessClock implements Clock {
 
   after(delayMs: number, callback: () => void): Timer {
     let isCancelled = false
+    const dueAt = this.now() + delayMs
+    const suspendedMs = this.#suspendedMs
     const run = () => {
       if (isCancelled || this.#state === 'killed') return
+      const leftMs = suspendedMs === this.#suspendedMs ? 0 : dueAt - this.now()
       if (this.#state === 'paused') this.#dueCallbacks.push(run)
+      else if (leftMs > 1e-6) timer = this.#globalClock.after(leftMs / this.#rate, run)
       else callback()
     }
-    const timer = this.#state === 'killed' ? undefined : this.#globalClock.after(delayMs / this.#rate, run)
+    let timer = this.#state === 'killed' ? undefined : this.#globalClock.after(delayMs / this.#rate, run)
     return {
       cancel() {
         isCancelled = true
@@ -74,8 +81,16 @@ export class ProcessClock implements Clock {
     if (this.#state === 'running') this.#state = 'paused'
   }
 
+  /** Like the suspension of a machine: the process does not run and its monotonic clock stops, but not its wall clock. */
+  suspend(): void {
+    this.pause()
+    this.#suspendedAt ??= this.#globalClock.now()
+  }
+
   resume(): void {
     if (this.#state !== 'paused') return
+    this.#suspendedMs += this.#globalClock.now() - (this.#suspendedAt ?? this.#globalClock.now())
+    this.#suspendedAt = undefined
     this.#state = 'running'
     const due = this.#dueCallbacks
     this.#dueCallbacks = []

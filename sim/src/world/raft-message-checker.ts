@@ -26,15 +26,18 @@ export class RaftMessageChecker {
   /** Called when a leader tells the peer on the store `to` to take over. */
   onLeaderTransfer = (_regionId: number, _to: StoreId) => {}
 
+  /** Called with the first message of each leader. */
+  onElected = (_regionId: number, _term: number) => {}
+
   constructor(checksum: Checksum) {
     this.#checksum = checksum
   }
 
   observe(from: StoreId, to: StoreId, bytes: Uint8Array): void {
     this.digest = this.#checksum.crc32c(bytes, (this.digest + from * 31 + to) >>> 0)
-    const { regionId, fromPeer, message, isTombstone, extraMsg } = RaftMessage.decode(bytes)
-    // Tombstone messages and ExtraMessages carry a placeholder Raft message.
-    if (message === undefined || fromPeer === undefined || isTombstone || extraMsg !== undefined) return
+    const { regionId, fromPeer, message, isTombstone, extraMsg, liveness } = RaftMessage.decode(bytes)
+    // Tombstone messages, ExtraMessages and liveness reports carry a placeholder Raft message.
+    if (message === undefined || fromPeer === undefined || isTombstone || (extraMsg ?? liveness) !== undefined) return
     if (!leaderOnlyTypes.has(message.msgType)) return
     if (message.msgType === MessageType.MsgTimeoutNow) {
       this.transferCount++
@@ -42,8 +45,10 @@ export class RaftMessageChecker {
     }
     const termKey = `${regionId}/${message.term}`
     const leader = this.#leaders.get(termKey)
-    if (leader === undefined) this.#leaders.set(termKey, Number(fromPeer.id))
-    else if (leader !== Number(fromPeer.id)) {
+    if (leader === undefined) {
+      this.#leaders.set(termKey, Number(fromPeer.id))
+      this.onElected(regionId, message.term)
+    } else if (leader !== Number(fromPeer.id)) {
       this.violations.push(
         `region ${regionId} has two leaders in term ${message.term}: peers ${leader} and ${fromPeer.id}`,
       )

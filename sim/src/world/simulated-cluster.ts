@@ -103,6 +103,18 @@ export class SimulatedCluster {
         this.#randomClockOptions(storeRandom.fork('clock')),
       )
     })
+    this.raftChecker.onElected = (regionId, term) => this.#checkLeases(regionId, term)
+  }
+
+  /** A client sees a stale read only if it comes at the right moment. So each election also checks for the lease itself. */
+  #checkLeases(regionId: number, term: number): void {
+    for (const { running, host, clock } of this.machines) {
+      const view = clock.isKilled ? undefined : running?.node.store.raftStore.replicaView(regionId)
+      if (view?.leadership !== 'confirmed' || view.term >= term) continue
+      this.raftChecker.violations.push(
+        `stale reads: ${host} still has the lease of term ${view.term} in region ${regionId}, which has a leader in term ${term}`,
+      )
+    }
   }
 
   #createPdMachines(): PdMachine[] {

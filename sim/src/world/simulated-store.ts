@@ -38,6 +38,8 @@ const shutdownSyncCount = 20
 const smallRaftLogOptions = { targetFileSize: 64 * 1024, purgeThreshold: 1024 * 1024, enableLogRecycle: true }
 
 export interface StoreTuning {
+  /** If set, a store draws new Raft timeouts and a new lease duration at each start. */
+  readonly hasMixedTimeouts?: boolean
   readonly raftLog?: Partial<RaftEngineOptions>
   /**
    * If set, each Raft poll round is deferred by a random delay of up to this many milliseconds. Default: poll rounds
@@ -127,13 +129,14 @@ export class StoreMachine {
   }
 
   async #open(clock: ProcessClock): Promise<void> {
-    const { config, pdEndpoints } = this.#deps
+    const { config, pdEndpoints, tuning, random } = this.#deps
+    const timeouts = tuning.hasMixedTimeouts ? randomTimeouts(random) : {}
     let engine!: KvEngine
     try {
       const node = await StorageNode.open({
         dataDir: '/data',
         defaultApiVersion: 1,
-        config: { ...config, 'server.addr': this.address, 'pd.endpoints': pdEndpoints },
+        config: { ...config, ...timeouts, 'server.addr': this.address, 'pd.endpoints': pdEndpoints },
         // The default module `drain-watcher` is left out, because it calls PD over real HTTP.
         modules: [resolvedTs(), cdc(), gc(), ...this.modules],
         logger: this.#createLogger(),
@@ -279,5 +282,13 @@ export class StoreMachine {
     this.#running = undefined
     this.#isClosing = false
     for (const cleanup of this.#cleanups.splice(0)) cleanup()
+  }
+}
+
+function randomTimeouts(random: SeededRandom): ConfigInput {
+  return {
+    'raftstore.raft-base-tick-interval': pick(random, [40, 100, 160]),
+    'raftstore.raft-store-max-leader-lease': pick(random, [0, 100, 900, 9000]),
+    'raftstore.store-failure-timeout': pick(random, [200, 400, 1000]),
   }
 }
