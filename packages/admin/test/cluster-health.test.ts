@@ -65,13 +65,12 @@ it('names a store with a wrong advertised address, which the other stores report
   expect(pd.storeRecord(storeId)!.stats!.pdMemberId).toBeUndefined()
 })
 
-it('names a store whose status port is closed, and one with another election timeout', async () => {
+it('names a store whose status port is closed, and accepts its different election timeout', async () => {
   const { cluster, pd, addStore } = await startCluster(1)
   const { storeId } = (await addStore({ 'raftstore.raft-election-timeout-ticks': 60 })).store
   await pd.putStore({ ...pd.storeRecord(storeId)!.meta, statusAddress: '127.0.0.1:1' })
-  await expect.poll(() => pd.storeRecord(storeId)!.stats?.electionTimeoutMs).toBe(60_000)
+  await expect.poll(() => pd.storeRecord(storeId)!.stats).toBeDefined()
   expect(await inspectCluster(cluster)).toMatchObject([
-    { code: 'MIXED_ELECTION_TIMEOUTS', detail: expect.stringContaining(`1m0s on store ${storeId} (`) },
     { code: 'STATUS_PORT_UNREACHABLE', detail: expect.stringContaining(`store ${storeId} (127.0.0.1:1)`) },
   ])
 })

@@ -78,10 +78,10 @@ type RetryTarget = 'retry' | 'stale-route'
 interface RetryState {
   attemptCount: number
   /**
-   * Number of NotLeader errors so far. Only the first is retried without backoff, because two peers may each name the
-   * other as leader, which would cause a busy loop.
+   * The peers that NotLeader errors have named. Each is tried without backoff only once, because two peers may each name
+   * the other as leader, which would cause a busy loop.
    */
-  notLeaderCount: number
+  readonly namedPeerIds: number[]
   /** Number of this region's peers on which an attempt has failed. */
   failedPeerCount: number
   isUndetermined: boolean
@@ -99,6 +99,7 @@ interface RetryState {
 export class RegionDispatcher implements RegionRequests {
   readonly endOfKeys: Uint8Array = boundWithinPrefix(emptyBytes)
   readonly #retriesDiskFull: boolean
+  readonly #clock: Clock
   readonly #transport: CommandTransport
   readonly #sender: RouteSender
   readonly #stores: StoreCache
@@ -110,6 +111,7 @@ export class RegionDispatcher implements RegionRequests {
   readonly #rpcErrors: Counter
 
   constructor(deps: RegionDispatcherDeps, options: RegionDispatcherOptions) {
+    this.#clock = deps.clock
     this.#transport = deps.transport
     this.#retriesDiskFull = options.retriesDiskFull ?? true
     this.#stores = new StoreCache(deps.placementDriver)
@@ -143,6 +145,7 @@ export class RegionDispatcher implements RegionRequests {
     scope.throwIfAborted()
     if (isFollowerRead(request)) return this.#callKeyOnFollower(scope, command, key, request)
     const route = this.#cache.peek(key)
+    route?.skipUnreachable(this.#clock)
     if (route?.store.address === undefined) return this.#callKeyWithRetry(scope, command, key, request, route)
     return this.#sendOnce(scope, command, route, request, (outcome) =>
       this.#callKeyWithRetry(scope, command, key, request, route, outcome),
@@ -160,6 +163,7 @@ export class RegionDispatcher implements RegionRequests {
     if (!region.isCurrent) return 'stale-route'
     if (isFollowerRead(request)) return this.#callRegionOnFollower(scope, command, region, request)
     const retryState = newRetryState()
+    region.skipUnreachable(this.#clock)
     if (region.store.address === undefined)
       return this.#callRegionWithRetry(scope, command, region, request, retryState)
     return this.#sendOnce<Req, Res, Res | StaleRoute>(scope, command, region, request, (outcome) =>
@@ -296,6 +300,7 @@ export class RegionDispatcher implements RegionRequests {
           if (next === 'stale-route' || !route.isCurrent) return 'stale-route'
         }
 
+        route.skipUnreachable(this.#clock)
         const address = route.store.address ?? (await this.#stores.load(scope, route.store))
         if (address === undefined) {
           this.#cache.invalidate(route)
@@ -354,15 +359,17 @@ export class RegionDispatcher implements RegionRequests {
     switch (policy.action) {
       case 'fail':
         throw toRegionRejectedError(error, route.id)
-      case 'follow-leader':
-        if (!route.switchLeader(leaderOf(error))) {
-          this.#cache.invalidate(route)
-        } else if (retryState.notLeaderCount++ === 0) {
+      case 'follow-leader': {
+        const leader = leaderOf(error)
+        if (!route.followLeader(leader, this.#clock)) this.#cache.invalidate(route)
+        else if (!retryState.namedPeerIds.includes(leader.id)) {
+          retryState.namedPeerIds.push(leader.id)
           return 'retry'
         }
         break
+      }
       case 'next-peer':
-        this.#onPeerFailed(route, store, retryState)
+        if (this.#onPeerFailed(route, store, retryState)) return 'retry'
         break
       case 'update-cache':
         return this.#onEpochNotMatch(scope, route, store, error.epochNotMatch!, cause)
@@ -443,19 +450,21 @@ export class RegionDispatcher implements RegionRequests {
     // The store may have restarted at a different address.
     if (error.status === rpcStatus.unavailable) this.#stores.invalidate(store)
     // Another peer may be the leader by now.
-    this.#onPeerFailed(route, store, retryState)
-    await scope.backoff('tikv-rpc', error)
+    if (this.#onPeerFailed(route, store, retryState)) return 'retry'
+    await scope.backoff(route.candidateCount > 1 ? 'region-scheduling' : 'tikv-rpc', error)
     return route.isCurrent ? 'retry' : 'stale-route'
   }
 
   /**
    * Switches to the next peer, or invalidates the region once all peers have failed. If another call has already
-   * switched the shared route to a different store, the route is left unchanged.
+   * switched the shared route to a different store, the route is left unchanged. Returns true if a peer is left, which is
+   * then tried without backoff.
    */
-  #onPeerFailed(route: RegionRoute, store: StoreEntry, retryState: RetryState): void {
+  #onPeerFailed(route: RegionRoute, store: StoreEntry, retryState: RetryState): boolean {
     retryState.failedPeerCount++
     if (retryState.failedPeerCount >= route.candidateCount) this.#cache.invalidate(route)
     else if (route.store === store) route.tryNextPeer()
+    return route.isCurrent
   }
 
   #recordUndetermined(scope: CallScope, retryState: RetryState): void {
@@ -465,7 +474,7 @@ export class RegionDispatcher implements RegionRequests {
 }
 
 function newRetryState(): RetryState {
-  return { attemptCount: 0, notLeaderCount: 0, failedPeerCount: 0, isUndetermined: false, hadNoResponse: false }
+  return { attemptCount: 0, namedPeerIds: [], failedPeerCount: 0, isUndetermined: false, hadNoResponse: false }
 }
 
 function leaderOf(error: errorpb.Error): Region['peers'][number] {

@@ -1,4 +1,4 @@
-import type { Peer, Region, RegionEpoch, RegionId } from '@stratakv/core'
+import type { Clock, Instant, Peer, Region, RegionEpoch, RegionId } from '@stratakv/core'
 import { peerToMessage } from '@stratakv/proto'
 import { Context } from '@stratakv/proto/kvrpcpb'
 import type { StoreCache, StoreEntry } from './store-cache.ts'
@@ -10,6 +10,8 @@ import type { StoreCache, StoreEntry } from './store-cache.ts'
 export type ContextDefaults = Partial<
   Pick<Context, 'clusterId' | 'requestSource' | 'apiVersion' | 'keyspaceName' | 'keyspace'>
 >
+
+const forwardingMs = 10_000
 
 /** A cached region and the peer that its requests are sent to. */
 export class RegionRoute implements Region {
@@ -28,6 +30,8 @@ export class RegionRoute implements Region {
   #target: Peer
   #store: StoreEntry
   #context: Context | undefined
+  /** Until then, requests are forwarded to the target, which a peer has named although this client cannot reach it. */
+  #forwardUntil: Instant = 0
 
   /** Copies the keys, because those of `region` may be views of a much larger message. */
   constructor(region: Region, leader: Peer | undefined, stores: StoreCache, defaults: ContextDefaults) {
@@ -87,6 +91,13 @@ export class RegionRoute implements Region {
     return true
   }
 
+  /** Like `switchLeader`, for a leader that another peer has just named. If it is unreachable, it is not skipped for a while. */
+  followLeader(peer: Peer, clock: Clock): boolean {
+    if (!this.switchLeader(peer)) return false
+    if (this.#store.isUnreachable) this.#forwardUntil = clock.now() + forwardingMs
+    return true
+  }
+
   /** Like `switchLeader`, when only the leader's store is known. */
   switchLeaderToStore(store: StoreEntry): void {
     const leader = this.#candidates.find((candidate) => candidate.storeId === store.id)
@@ -99,7 +110,20 @@ export class RegionRoute implements Region {
     this.#setTarget(this.#candidates[(index + 1) % this.#candidates.length] ?? noPeer)
   }
 
+  /**
+   * Switches from an unreachable store to a reachable peer, if there is one. Such a store has usually failed. The peer then
+   * names the new leader, or starts its election ahead of other regions.
+   */
+  skipUnreachable(clock: Clock): void {
+    if (!this.#store.isUnreachable || clock.now() < this.#forwardUntil) return
+    const index = this.#candidates.indexOf(this.#target)
+    const others = [...this.#candidates.slice(index + 1), ...this.#candidates.slice(0, index)]
+    const reachable = others.find(({ storeId }) => !this.#stores.entry(storeId).isUnreachable)
+    if (reachable !== undefined) this.#setTarget(reachable)
+  }
+
   #setTarget(peer: Peer): void {
+    this.#forwardUntil = 0
     this.#target = peer
     this.#store = this.#stores.entry(peer.storeId)
     this.#context = undefined

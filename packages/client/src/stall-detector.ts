@@ -48,7 +48,6 @@ export class StallDetector {
   readonly #stalled = new Set<Attempt>()
   readonly #lookups = new Set<RegionRoute>()
   readonly #reports = new WeakMap<RegionRoute, { readonly storeId: StoreId; readonly at: Instant }>()
-  readonly #forwardedLookupAt = new WeakMap<RegionRoute, Instant>()
   #timer: Timer | undefined
   #isClosed = false
 
@@ -59,17 +58,6 @@ export class StallDetector {
   add(attempt: Attempt): void {
     this.#recent.add(attempt)
     if (this.#timer === undefined) inBackground(() => this.#schedule())
-    if (attempt.proxy !== undefined) this.#checkForwarded(attempt)
-  }
-
-  /** An unreachable store has often stopped, and lost all its regions. Otherwise each of them would stall once. */
-  #checkForwarded(attempt: Attempt): void {
-    const { route } = attempt
-    const now = this.#deps.clock.now()
-    const isDue = now - (this.#forwardedLookupAt.get(route) ?? Number.NEGATIVE_INFINITY) >= repeatReportAfterMs
-    if (!isDue || this.#lookups.size >= maxLookupCount || this.#lookups.has(route)) return
-    this.#forwardedLookupAt.set(route, now)
-    void this.#checkLeader(route, [attempt])
   }
 
   /** Returns false if the attempt has been abandoned. */
@@ -96,7 +84,7 @@ export class StallDetector {
     const receivers = new Set<StoreEntry>()
     for (const { route, store, proxy } of this.#stalled) {
       receivers.add(proxy ?? store)
-      if (this.#lookups.size < maxLookupCount && !this.#lookups.has(route)) void this.#checkLeader(route, this.#stalled)
+      if (this.#lookups.size < maxLookupCount && !this.#lookups.has(route)) void this.#checkLeader(route)
     }
     for (const receiver of receivers) void this.#checkStore(receiver)
     for (const attempt of this.#recent) this.#stalled.add(attempt)
@@ -109,9 +97,9 @@ export class StallDetector {
     if (error !== undefined) this.#abandon(error, ({ store, proxy = store }) => proxy === receiver)
   }
 
-  async #checkLeader(route: RegionRoute, attempts: Iterable<Attempt>): Promise<void> {
+  async #checkLeader(route: RegionRoute): Promise<void> {
     const { placementDriver, clock } = this.#deps
-    const earlier = new Set([...attempts].filter((attempt) => attempt.route === route))
+    const earlier = new Set([...this.#stalled].filter((attempt) => attempt.route === route))
     this.#lookups.add(route)
     // Without PD, the attempts keep waiting, and the next check asks again.
     const leader = (await placementDriver.regionById(route.id).catch(() => undefined))?.leader

@@ -59,7 +59,7 @@ it('writes through a follower while the leader drops its packets, and directly a
   expect(network.lastProxy).toBe(undefined)
 })
 
-it('asks PD at once for the leader of a region on a store that it knows to be unreachable', async () => {
+it('asks another peer at once for the leader of a region on a store that it knows to be unreachable', async () => {
   const { cluster, clock, network, put } = await start()
   network.dropping.add(first)
   await put(3500)
@@ -67,6 +67,22 @@ it('asks PD at once for the leader of a region on a store that it knows to be un
   network.delaysMs.set(first, Number.POSITIVE_INFINITY)
   cluster.transferLeader(Buffer.from('key'), 3)
   await put(200)
+})
+
+it('tries the other peers without backoff when the leader has crashed', async () => {
+  const { cluster, network, put } = await start()
+  network.refused.add(`client>${first}`)
+  cluster.transferLeader(Buffer.from('key'), 3)
+  await put(0)
+})
+
+it('finds a leader within one backoff of its election', async () => {
+  const { cluster, clock, network, client } = await start()
+  for (const from of ['client', second, third]) network.refused.add(`${from}>${first}`)
+  const written = client.raw.put('key', 'value')
+  await clock.advance(5000)
+  cluster.transferLeader(Buffer.from('key'), 3)
+  await clock.settle(written, 500)
 })
 
 it('tries another follower if the first cannot reach the leader either', async () => {

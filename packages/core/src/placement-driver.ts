@@ -122,8 +122,6 @@ export interface StoreStats {
   readonly probes?: Readonly<Record<number, boolean>>
   /** The stores that respond to this store's probes, but mostly as late as after a lost packet. Default: none. */
   readonly slowProbes?: readonly StoreId[]
-  /** The minimum election timeout of the store's replicas. */
-  readonly electionTimeoutMs?: number
   /** Numbers of Raft snapshots currently being sent, received and applied. Default: 0. */
   readonly sendingSnapshotCount?: number
   readonly receivingSnapshotCount?: number

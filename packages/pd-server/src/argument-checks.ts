@@ -50,7 +50,6 @@ export const isStoreStats = is.having<StoreStats>({
   pdMemberId: optionalNumber,
   probes: is.optional(is.record),
   slowProbes: is.optional(is.arrayOf(isId)),
-  electionTimeoutMs: optionalNumber,
   logLatencyMs: optionalNumber,
   applyDelayMs: optionalNumber,
   compactionMs: optionalNumber,

@@ -189,18 +189,7 @@ it('reports a replica that stays pending, but not while its store has just retur
   expect(it.types()).toEqual([])
 })
 
-describe('settings and links', () => {
-  it('names the store whose election timeout differs', async () => {
-    const it = await cluster()
-    it.stats = { 1: { electionTimeoutMs: 10_000 }, 2: { electionTimeoutMs: 10_000 } }
-    await it.pass(10)
-    expect(it.types(), 'store 3 runs an older version').toEqual([])
-
-    it.stats[3] = { electionTimeoutMs: 60_000 }
-    await it.pass(10)
-    expect(it.problem('mixed-election-timeouts').storeIds).toEqual([3])
-  })
-
+describe('links', () => {
   it('names the store that the slow links have in common', async () => {
     const it = await cluster()
     it.stats = { 1: { slowProbes: [2] }, 2: { slowProbes: [1, 3] } }

@@ -17,7 +17,6 @@ const latencyKeys = [
   ['heartbeatIntervalMs', 'stratakv-heartbeat-interval-us'],
   ['resolvedTsStalledMs', 'stratakv-resolved-ts-stalled-us'],
   ['gcBlockedMs', 'stratakv-gc-blocked-us'],
-  ['electionTimeoutMs', 'stratakv-election-timeout-us'],
   ['unixMs', 'stratakv-unix-us'],
 ] as const
 /** The other extensions use the same list. A flag is present only if it is true. */

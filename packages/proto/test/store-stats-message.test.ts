@@ -31,7 +31,6 @@ const stats: StoreStats = {
   pdMemberId: Number.MAX_SAFE_INTEGER,
   probes: { 1: true, 5: false },
   slowProbes: [1],
-  electionTimeoutMs: 10_000,
   sendingSnapshotCount: 1,
   receivingSnapshotCount: 2,
   applyingSnapshotCount: 3,

@@ -9,7 +9,6 @@ import {
   type MemoryLockTable,
   MergingModeError,
   type Modify,
-  NotLeaderError,
   type Peer,
   PeerMismatchError,
   type QueryCounts,
@@ -242,7 +241,7 @@ export class RaftKv implements Kv {
 
   #validateLeaderRequest(context: KvContext): Replica {
     const replica = this.#findReplica(context)
-    if (!replica.isLeader) throw new NotLeaderError(context.regionId, this.#store.findLeader(replica))
+    this.#store.checkLeader(replica)
     return this.#checkRequest(replica, context)
   }
 

@@ -1,6 +1,5 @@
 import type { StoreId, StoreStats } from '@stratakv/core'
 import { formsQuorum } from '@stratakv/core/internal'
-import { formatGoDuration } from '@stratakv/pd-scheduler/internal'
 import type { StoreRecord } from '../stores.ts'
 import { maxQuietOffsetMs } from '../tso-clock.ts'
 import { type ClusterSurvey, formatSeconds, hasProbedSince, idsOf, lastingMs, pluralize } from './cluster-survey.ts'
@@ -89,7 +88,6 @@ export function checkNodes(survey: ClusterSurvey): Diagnosis[] {
     ...faultyMembers(survey),
     ...twoMembers(survey),
     ...mixedVersions(survey),
-    ...mixedElectionTimeouts(survey),
     ...clockOffset(survey),
   ]
 }
@@ -249,20 +247,6 @@ function twoMembers(survey: ClusterSurvey): Diagnosis[] {
   const advice =
     'Restart that node with an empty pd/ directory, keeping the rest of its data, or start a third member with --join.'
   return [{ ...problem, storeIds, message: `${message} ${removed}`, advice }]
-}
-
-function mixedElectionTimeouts(survey: ClusterSurvey): Diagnosis[] {
-  const timeoutsMs = new Set(survey.up.flatMap(({ stats }) => stats?.electionTimeoutMs ?? []))
-  if (timeoutsMs.size < 2) return []
-  const groups = [...timeoutsMs].map((ms) => ({ ms, ids: survey.reporting((stats) => stats.electionTimeoutMs === ms) }))
-  const knownCount = groups.flatMap(({ ids }) => ids).length
-  const storeIds = groups.flatMap(({ ids }) => (ids.length > knownCount / 2 ? [] : ids))
-
-  const listed = groups.map(({ ms, ids }) => `${formatGoDuration(ms)} on ${survey.describe(ids)}`).join('; ')
-  const message = `Stores have different election timeouts, which can allow stale reads: ${listed}.`
-  const advice =
-    'Give all stores the same raftstore.raft-base-tick-interval and raftstore.raft-election-timeout-ticks, and restart those that change.'
-  return [{ type: 'mixed-election-timeouts', storeIds, message, advice }]
 }
 
 function mixedVersions({ up }: ClusterSurvey): Diagnosis[] {

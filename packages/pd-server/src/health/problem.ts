@@ -22,7 +22,6 @@ export const problemTypes = {
   'clock-skew': ['warning', 'health.md#nodes-differ'],
   'clock-offset': ['warning', 'recovery.md#timestamps-are-ahead-of-the-clock'],
   'mixed-versions': ['warning', 'health.md#nodes-differ'],
-  'mixed-election-timeouts': ['warning', 'health.md#nodes-differ'],
   'scheduling-paused': ['warning', 'health.md#an-operation-is-unfinished'],
   'leaders-evicted': ['warning', 'health.md#an-operation-is-unfinished'],
   'removal-blocked': ['warning', 'health.md#replicas-are-missing'],

@@ -148,7 +148,8 @@ export class FailureDetector {
   }
 
   #isCutOff(voterId: StoreId, suspectId: StoreId): boolean {
-    if (voterId === this.#storeId || this.#links.get(voterId)!.report!.silentStoreIds.includes(suspectId)) return true
+    if (voterId === this.#storeId || suspectId === this.#storeId) return true
+    if (this.#links.get(voterId)!.report!.silentStoreIds.includes(suspectId)) return true
     if (this.livenessOf(suspectId) === 'silent') return false
     const { state, silentStoreIds } = this.#links.get(suspectId)!.report!
     return state === 'stalled' || silentStoreIds.includes(voterId)

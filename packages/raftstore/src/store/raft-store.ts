@@ -6,6 +6,7 @@ import {
   type KeyRange,
   type KvEngine,
   type MemoryUsage,
+  NotLeaderError,
   type Peer,
   type RecoveryPlan,
   type Region,
@@ -512,14 +513,17 @@ export class RaftStore {
   }
 
   /**
-   * @internal For `RaftKv`, which must call it when a client needs the leader of a follower's region. Returns the leader,
-   * unless this store suspects it.
+   * @internal For `RaftKv`. Checks that the replica can serve a client that needs the leader. One on a stalled disk cannot
+   * if it is about to be replaced. The error names no leader that this store suspects.
+   * @throws NotLeaderError
    */
-  findLeader(replica: Replica): Peer | undefined {
+  checkLeader(replica: Replica): void {
+    const { isLeader, region } = replica
+    if (isLeader && !this.#detector.hasFailed(this.storeId, region)) return
     replica.hibernation.wakeUp()
     this.#failover.onRequest(replica)
     const { leader } = replica
-    return leader === undefined || this.#detector.suspects(leader.storeId) ? undefined : leader
+    throw new NotLeaderError(region.id, leader && this.#detector.suspects(leader.storeId) ? undefined : leader)
   }
 
   /**

@@ -108,6 +108,14 @@ describe('the regions of a store get new leaders', () => {
     expect(leaderCount(1)).toBe(0)
   })
 
+  it('and meanwhile a leader on a hung disk sends clients to the other peers', async () => {
+    await start()
+    on(1).engines.logDisk.latencyMs = 100_000
+    await keepWriting(failureTimeoutMs + 2 * slackMs)
+    expect(replicaOn(1).isLeader).toBe(true)
+    await expect(on(1).kv.write({ regionId: 1 }, [put])).rejects.toEqual(new NotLeaderError(1, undefined))
+  })
+
   it('if its engine hangs for three failure timeouts', async () => {
     await start()
     const { engine } = on(1).engines

@@ -35,10 +35,8 @@ export class HealthStats {
 
   read(): Partial<StoreStats> {
     const { bytesPerSecond = Number.POSITIVE_INFINITY, discardRatio = 0 } = this.#flowController?.limits ?? {}
-    const config = this.#runtime.context.config.current
     return {
       release: productVersion,
-      electionTimeoutMs: config['raftstore.raft-base-tick-interval'] * config['raftstore.raft-election-timeout-ticks'],
       isThrottled: bytesPerSecond !== Number.POSITIVE_INFINITY || discardRatio > 0,
       ...(this.#pdMemberId !== undefined && { pdMemberId: this.#pdMemberId }),
       ...(this.#prober !== undefined && { probes: this.#prober.results, slowProbes: this.#prober.slowStores }),
