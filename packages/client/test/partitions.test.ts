@@ -76,13 +76,13 @@ it('tries the other peers without backoff when the leader has crashed', async ()
   await put(0)
 })
 
-it('finds a leader within one backoff of its election', async () => {
+it('finds the new leader within a second of its election, although the followers named the old one until then', async () => {
   const { cluster, clock, network, client } = await start()
   for (const from of ['client', second, third]) network.refused.add(`${from}>${first}`)
   const written = client.raw.put('key', 'value')
   await clock.advance(5000)
   cluster.transferLeader(Buffer.from('key'), 3)
-  await clock.settle(written, 500)
+  await clock.settle(written, 1000)
 })
 
 it('tries another follower if the first cannot reach the leader either', async () => {

@@ -11,6 +11,7 @@ import {
 import type { PdClient } from '@stratakv/grpc/pd-client'
 import type { EmbeddedPlacementDriver, PdConfig } from '@stratakv/pd-server'
 import type { ConfigInput } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { type SimulatedClock, simulatedClock } from '@stratakv/testkit'
 import { createChecksum } from '@stratakv/wasm'
 import { TimestampChecker } from '../check/timestamps.ts'
@@ -109,7 +110,9 @@ export class SimulatedCluster {
   /** A client sees a stale read only if it comes at the right moment. So each election also checks for the lease itself. */
   #checkLeases(regionId: number, term: number): void {
     for (const { running, host, clock } of this.machines) {
-      const view = clock.isKilled ? undefined : running?.node.store.raftStore.replicaView(regionId)
+      const view = clock.isKilled
+        ? undefined
+        : running && internalsOf(running.node.store).raftStore.replicaView(regionId)
       if (view?.leadership !== 'confirmed' || view.term >= term) continue
       this.raftChecker.violations.push(
         `stale reads: ${host} still has the lease of term ${view.term} in region ${regionId}, which has a leader in term ${term}`,
