@@ -26,6 +26,10 @@ check_chaos() {
   command -v go >/dev/null || return 77
   node conformance/dist/chaos/main.js --seconds 60 --access-control 1 "$@"
 }
+check_upgrade() {
+  command -v go >/dev/null || return 77
+  node conformance/dist/chaos/main.js --seconds 300 --faults switch-version,kill,pause,partition,split,merge
+}
 check_chaos-bugs() {
   command -v go >/dev/null && command -v cargo >/dev/null || return 77
   node conformance/dist/chaos/detect-bugs.js
@@ -102,7 +106,7 @@ overlap() {
   cat "$report/background"
 }
 
-suite_nightly() { overlap 'chaos chaos-bugs power clients tidb' 'sim planted-bugs seeds raft-scenarios fuzz strict'; }
+suite_nightly() { overlap 'chaos upgrade chaos-bugs power clients tidb' 'sim planted-bugs seeds raft-scenarios fuzz strict'; }
 
 suite_release() {
   run_steps native

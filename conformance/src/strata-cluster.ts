@@ -24,6 +24,8 @@ export class ClusterProcess {
   readonly #args: readonly string[]
   /** Options for the next start. */
   options: ClusterProcessOptions = {}
+  /** The path of the `stratakv` command for the next start. Default: that of this build. */
+  command: string | undefined
   #program: ChildProgram | undefined
   #stoppedProgram: ChildProgram | undefined
 
@@ -43,7 +45,7 @@ export class ClusterProcess {
     const log = new LogTail()
     const program = await startAndWaitForReady(
       this.name,
-      [...nodeArgs, commandPath(), ...this.#args, ...flags, ...extraArgs],
+      [...nodeArgs, this.command ?? commandPath(), ...this.#args, ...flags, ...extraArgs],
       log,
       clock,
       {

@@ -101,6 +101,7 @@ const concepts = [
   'leader-balancing',
   'pessimistic-locks',
   'api-v2',
+  'failover',
 ]
 
 function item(file, text = /^# (.+)$/m.exec(readFileSync(join(root, file), 'utf8'))?.[1]) {

@@ -25,14 +25,16 @@ import { kvKeyspace } from './kv-workload.ts'
 import { multiStoreKinds, Nemesis, nemesisKinds } from './nemesis.ts'
 import { Operator } from './operator.ts'
 import { Standby } from './standby.ts'
+import { VersionSwitcher } from './version-switcher.ts'
 
 /** The approximate time between two rollbacks of the whole cluster. */
 const epochSeconds = 180
 /**
  * A short Raft log makes restarted nodes catch up by snapshot. A stale peer can delay the removal of its store until the next
- * check, which by default comes later than the harness waits.
+ * check, which by default comes later than the harness waits. Failures are detected before Raft's timers expire, as by default.
  */
 const config = `${fastElectionConfig}raft-log-gc-count-limit = 100
+store-failure-timeout = "600ms"
 peer-stale-state-check-interval = "30s"
 [resolved-ts]
 advance-ts-interval = "1s"
@@ -97,7 +99,15 @@ const epochDeps: EpochDeps = { ...clientsDeps, createClients: (...args) => creat
 let epoch = new Epoch(epochDeps, 0, new Map())
 const deps = { cluster, nodes, clock, log, epoch: () => epoch }
 const operator = new Operator(deps)
-const nemesis = new Nemesis({ ...deps, random, operator, hasSyncFaults: syncLibrary !== undefined, kinds: faults })
+const versions = faults?.includes('switch-version') ? await VersionSwitcher.create(nodes, directory, clock) : undefined
+const nemesis = new Nemesis({
+  ...deps,
+  random,
+  operator,
+  versions,
+  hasSyncFaults: syncLibrary !== undefined,
+  kinds: faults,
+})
 let backups: Backups | undefined
 let longestRecoveryMs = 0
 let rollbackCount = 0

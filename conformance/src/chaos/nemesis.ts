@@ -13,6 +13,7 @@ import { readAheadOfPd } from './future-reader.ts'
 import { keyOf, slotCount } from './history.ts'
 import { blockLinks } from './link-proxy.ts'
 import { type Operator, type OperatorAction, operatorActions } from './operator.ts'
+import type { VersionSwitcher } from './version-switcher.ts'
 
 const syncFaults = ['slow-sync', 'hung-sync', 'failed-sync'] as const
 const electionFaults = ['resign-pd-leader', 'pause-pd-leader', 'pause-region-leaders'] as const
@@ -23,6 +24,7 @@ const outageKinds = [
   'pause',
   'partition',
   'cut-off-from-pd',
+  'switch-version',
   ...electionFaults,
   ...syncFaults,
 ] as const
@@ -60,7 +62,9 @@ export interface NemesisDeps {
   readonly log: (line: string) => void
   readonly epoch: () => Epoch
   readonly hasSyncFaults: boolean
-  /** The faults and actions to use. Default: all that the cluster allows. */
+  /** Needed for `switch-version`. */
+  readonly versions: VersionSwitcher | undefined
+  /** The faults and actions to use. Default: all that the cluster allows, except `switch-version`. */
   readonly kinds?: readonly Kind[] | undefined
 }
 
@@ -82,7 +86,7 @@ export class Nemesis {
       ...(deps.hasSyncFaults ? [] : syncFaults),
       ...(deps.cluster.machines[0]!.storeAddresses.length > 1 ? [] : multiStoreKinds),
     ]
-    const kinds = deps.kinds ?? nemesisKinds.filter((kind) => !impossible.includes(kind))
+    const kinds = deps.kinds ?? nemesisKinds.filter((kind) => !impossible.includes(kind) && kind !== 'switch-version')
     for (const kind of kinds) assert(!impossible.includes(kind), `the fault ${kind} needs Linux and a C compiler`)
     this.#counts = new Map(kinds.map((kind) => [kind, 0]))
   }
@@ -164,6 +168,7 @@ export class Nemesis {
         const cutOff = targets.map((target) => target.cutStoresOffFromPd(state, 2000 + durationMs))
         return (await Promise.all(cutOff)).every(Boolean)
       },
+      'switch-version': () => this.#deps.versions!.switchNext(random, this.#deps.log),
       'resign-pd-leader': () => elections.resignPdLeader(),
       'pause-pd-leader': () => elections.pausePdLeader(durationMs),
       'pause-region-leaders': () => elections.pauseRegionLeaders(node, durationMs),
@@ -176,7 +181,9 @@ export class Nemesis {
       kind !== 'partition' &&
         this.#inject(
           kind,
-          kind.endsWith('pd-leader') ? 'of the cluster' : targets.map(({ name }) => name).join(', '),
+          kind.endsWith('pd-leader') || kind === 'switch-version'
+            ? 'of the cluster'
+            : targets.map(({ name }) => name).join(', '),
           () => (isAction(kind) ? operator.run(kind, node, random) : outages[kind]()),
         ),
       isPartitioned && this.#partition(random),

@@ -12,10 +12,10 @@ import { ClusterProcess, type PdRegion } from '../strata-cluster.ts'
 import { maxRecoveryMs } from './epoch.ts'
 import { keyOf } from './history.ts'
 
-/** Elections take longer than a start, as they do by default. Only the operator moves regions. */
+/** Elections take longer than a start, so that a restarted machine meets regions without a leader. Only the operator moves regions. */
 const config = `[raftstore]
 raft-base-tick-interval = "400ms"
-raft-store-max-leader-lease = "3s"
+store-failure-timeout = "60s"
 pd-heartbeat-tick-interval = "1s"
 pd-store-heartbeat-tick-interval = "1s"
 [schedule]
