@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { PdHttpClient } from '@stratakv/client/pd-http'
@@ -55,7 +56,8 @@ export class VersionSwitcher {
       const { stores } = await pd.get<PdStores>('/stores')
       const own = stores.find(({ store }) => store.address === node.machine.storeAddresses[0])!
       // Version 0.2.0 registers no Git hash.
-      return (own.store.git_hash !== undefined) === isUpgrading || undefined
+      assert.equal(own.store.git_hash !== undefined, isUpgrading)
+      return true
     })
   }
 }
