@@ -4,13 +4,15 @@
  * generated identically in TypeScript and Rust.
  */
 export { regionKey } from './api-mode.ts'
+export { preloadArgs } from './chaos/chaos-node.ts'
 export { ChildProgram, type ExitStatus, ProgramFailedError, type ProgramOptions, runProgram } from './child-program.ts'
 export { freePorts } from './free-ports.ts'
 export { buildGo, findGo } from './go-toolchain.ts'
+export { poll, withTimeout } from './poll.ts'
 export { commandPath } from './process-startup.ts'
 export { type Data, dataBytes, encodeEntry, maxEntryHeaderBytes, splitmix32, writeEntry } from './raft-engine/data.ts'
 export { raftEngineToolchain } from './raft-engine-toolchain.ts'
-export { StrataCluster, type StrataClusterOptions } from './strata-cluster.ts'
+export { ClusterProcess, type PdRegion, StrataCluster, type StrataClusterOptions } from './strata-cluster.ts'
 export { StrataNode, type StrataNodeOptions } from './strata-node.ts'
 export type { SqlSession } from './tidb/sql-session.ts'
 export { findTidbServer, TidbServer, type TidbServerOptions, withoutCoprocessorCache } from './tidb/tidb-server.ts'

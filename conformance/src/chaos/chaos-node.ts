@@ -8,6 +8,9 @@ import type { Machine } from '../machine-cluster.ts'
 import { poll } from '../poll.ts'
 import { blockLinks, LinkProxy, type LinkState } from './link-proxy.ts'
 
+/** The arguments that make Node.js load `preload.ts`. */
+export const preloadArgs: readonly string[] = ['--import', new URL('preload.js', import.meta.url).href]
+
 export interface ChaosNodeDeps {
   readonly directory: string
   readonly clock: Clock
@@ -54,7 +57,7 @@ export class ChaosNode {
     if (syncLibrary !== undefined) Object.assign(this.#env, { LD_PRELOAD: syncLibrary })
     this.#setOffset(0)
     machine.process.options = {
-      nodeArgs: ['--import', new URL('preload.js', import.meta.url).href],
+      nodeArgs: preloadArgs,
       env: this.#env,
       hasStdin: true,
       onUnexpectedExit: (error) => this.#isExitExpected || fail(error),
