@@ -5,6 +5,7 @@
  *   STRATA_DISK_MODEL_FILE         holds a `struct disk_model`, in native byte order. It replaces the two variables above, and
  *                                  may change while the process runs.
  *   STRATA_SYNC_COUNT_FILE         holds the number of syncs, as 8 native-endian bytes, even after a crash
+ *   STRATA_SYNC_HANG_FILE          holds a `struct sync_hang`, in native byte order
  *   STRATA_READ_DELAY_FILE         holds how many microseconds longer each pread takes, as 8 native-endian bytes
  *   STRATA_TABLE_BYTES_PER_SECOND  write limit for SST and blob files over all threads; unset or 0: no limit
  *   STRATA_DISK_BYTES              the reported disk size; unset or 0: the real size
@@ -31,6 +32,12 @@ struct disk_model {
   _Atomic int64_t write_bytes_per_second;
 };
 
+struct sync_hang {
+  /* Every sync blocks for as long as this is not 0. */
+  _Atomic uint64_t is_on;
+  _Atomic uint64_t blocked_count;
+};
+
 static const int64_t second_ns = 1000000000;
 
 static struct disk_model fixed_model;
@@ -41,6 +48,7 @@ static int64_t disk_bytes;
 /* NULL unless their files are set. */
 static _Atomic uint64_t *sync_count;
 static _Atomic uint64_t *read_delay_us;
+static struct sync_hang *hang;
 
 /* Maps the file that the environment variable names. Returns NULL if there is none. */
 static void *map_file(const char *variable, size_t size) {
@@ -67,6 +75,7 @@ __attribute__((constructor)) static void read_environment(void) {
   if (shared_model) model = shared_model;
   sync_count = map_file("STRATA_SYNC_COUNT_FILE", sizeof *sync_count);
   read_delay_us = map_file("STRATA_READ_DELAY_FILE", sizeof *read_delay_us);
+  hang = map_file("STRATA_SYNC_HANG_FILE", sizeof *hang);
 }
 
 static int64_t now_ns(void) {
@@ -131,6 +140,10 @@ static void before_write(int fd, size_t bytes) {
 
 static void before_sync(void) {
   if (sync_count) atomic_fetch_add(sync_count, 1);
+  if (hang && hang->is_on) {
+    atomic_fetch_add(&hang->blocked_count, 1);
+    while (hang->is_on) sleep_until(now_ns() + second_ns / 100);
+  }
 
   int64_t now = now_ns(), written = atomic_load(&writes_done_ns);
   int64_t done = (written > now ? written : now) + model->sync_delay_us * 1000;

@@ -70,7 +70,7 @@ async function main(args: string[]): Promise<number> {
   })
   await bench.run({ quick, report, seed, against, isSelected })
   report.end()
-  return 0
+  return report.hasFailed ? 1 : 0
 }
 
 process.exitCode = await main(process.argv.slice(2)).catch((error: unknown) => {

@@ -16,6 +16,11 @@ export function totalCpuMicroseconds(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + cpuMicroseconds(pid), 0)
 }
 
+/** Whether a signal such as SIGSTOP has suspended the process. */
+export function isSuspended(pid: number): boolean {
+  return /^State:\s+T/m.test(readProc(pid, 'status'))
+}
+
 /** Bytes that the process has caused to be written to a disk. */
 export function writtenBytes(pid: number): number {
   return Number(/^write_bytes: (\d+)/m.exec(readProc(pid, 'io'))![1])

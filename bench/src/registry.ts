@@ -1,6 +1,8 @@
 import { apiV2Bench } from './api-v2/api-v2.ts'
 import type { Bench } from './bench.ts'
 import { embeddedBench } from './embedded/embedded.ts'
+import { failoverBench } from './failover/failover.ts'
+import { falseAlarmsBench } from './failover/false-alarms.ts'
 import { featuresBench } from './features/features.ts'
 import { flowControlBench } from './flow-control/flow-control.ts'
 import { kvBench } from './kv/kv.ts'
@@ -27,6 +29,8 @@ export const benches: readonly Bench[] = [
   featuresBench,
   raftEngineBench,
   raftBench,
+  failoverBench,
+  falseAlarmsBench,
   flowControlBench,
   leaderBalanceBench,
   profilingOverheadBench,

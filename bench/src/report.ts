@@ -14,6 +14,8 @@ export interface Measurement {
   /** For example `ops/s`, `ms`, `MiB/s`. */
   readonly unit: string
   readonly better: Better
+  /** Further fields of the JSON line, such as the single runs behind a median. */
+  readonly details?: Readonly<Record<string, number | readonly number[]>>
   /** Extra table columns, by title. Not part of the JSON line. */
   readonly extraColumns?: Readonly<Record<string, string>>
 }
@@ -51,6 +53,9 @@ export interface Report {
   ratio(ratio: Ratio): void
   /** Adds an explanatory note under the table. */
   note(sentence: string): void
+  /** Adds a note about a failed check. The benchmark goes on, but the runner exits with an error. */
+  fail(sentence: string): void
+  readonly hasFailed: boolean
   /** Prints the table. Called by the runner. */
   end(): void
 }
@@ -77,6 +82,7 @@ export function createReport(options: ReportOptions): Report {
   const measurements: Measurement[] = []
   const ratios: Ratio[] = []
   const notes: string[] = []
+  let hasFailed = false
   const cpu = cpus()
   const header = {
     bench,
@@ -105,8 +111,8 @@ export function createReport(options: ReportOptions): Report {
     },
     measure(measurement) {
       measurements.push(measurement)
-      const { case: name, impl, value, unit, better } = measurement
-      emitJson({ bench, case: name, impl, value: roundToSignificantDigits(value), unit, better })
+      const { case: name, impl, value, unit, better, details } = measurement
+      emitJson({ bench, case: name, impl, value: roundToSignificantDigits(value), unit, better, ...details })
     },
     ratio(ratio) {
       ratios.push(ratio)
@@ -126,6 +132,13 @@ export function createReport(options: ReportOptions): Report {
     },
     note(sentence) {
       notes.push(sentence)
+    },
+    fail(sentence) {
+      notes.push(`Failed: ${sentence}`)
+      hasFailed = true
+    },
+    get hasFailed() {
+      return hasFailed
     },
     end() {
       for (const line of formatTable(measurements, ratios)) options.writeTable(line)

@@ -10,6 +10,8 @@ function recorded(): { report: Report; measured: Measurement[]; ratios: Ratio[] 
     measure: (measurement) => measured.push(measurement),
     ratio: (ratio) => ratios.push(ratio),
     note() {},
+    fail() {},
+    hasFailed: false,
     end() {},
   }
   return { report, measured, ratios }

@@ -5,7 +5,9 @@ import { expect, it } from 'vitest'
 import { benches } from '../src/registry.ts'
 
 const directory = join(import.meta.dirname, '..', 'results')
-const names = benches.map(({ name }) => name)
+/** Remove a name from this list when its first results are recorded. */
+const notYetRecorded = ['failover', 'false-alarms']
+const names = benches.map(({ name }) => name).filter((name) => !notYetRecorded.includes(name))
 
 it('has one results file for each benchmark, and no other', () => {
   expect(readdirSync(directory).sort()).toEqual(names.map((name) => `${name}.jsonl`).sort())

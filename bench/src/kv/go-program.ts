@@ -10,7 +10,7 @@ const moduleDirectory = fileURLToPath(new URL('../../go-kv', import.meta.url))
 const binaryDirectory = fileURLToPath(new URL('../../.bin', import.meta.url))
 
 /** Builds a main package of the Go module `go-kv`, for example `./phases`. @returns the path of the binary */
-export async function buildGoProgram(packagePath: '.' | './phases' | './timeline'): Promise<string> {
+export async function buildGoProgram(packagePath: '.' | './phases' | './timeline' | './writer'): Promise<string> {
   const binary = join(binaryDirectory, packagePath === '.' ? 'go-kv' : packagePath.slice('./'.length))
   await runCommand('go', ['build', '-o', binary, packagePath], moduleDirectory)
   return binary

@@ -25,12 +25,22 @@ export interface AdjustableDisk {
   setModel(model: DiskModel): void
 }
 
+/** The environment variables that give a process a disk whose syncs can block indefinitely. */
+export interface HangingDisk {
+  readonly env: Readonly<Record<string, string>>
+  setHung(isHung: boolean): void
+  /** Returns the number of syncs that have blocked since the last call of `setHung`. */
+  blockedCount(): number
+}
+
 /** Simulates a slow disk through `LD_PRELOAD`, so that it applies equally to RocksDB, Rust and Node. */
 export interface SlowDisk {
   /** Returns a monitor whose environment delays each sync by `delayUs` and counts the syncs. */
   delaySyncs(delayUs: number): SyncMonitor
   /** The disk starts without a delay or a limit. */
   adjustable(): AdjustableDisk
+  /** The disk works until it is told to hang. */
+  hanging(): HangingDisk
   /** Returns the environment for processes whose reads from files can be delayed while they run. The delay starts at 0. */
   delayReads(): { readonly env: Readonly<Record<string, string>>; setDelayUs(delayUs: number): void }
   /**
@@ -50,15 +60,16 @@ export async function buildSlowDisk(directory: string): Promise<SlowDisk | undef
     const file = join(mkdtempSync(join(directory, 'shared-')), 'numbers')
     writeFileSync(file, new BigUint64Array(count))
     const set = (...values: number[]) => writeFileSync(file, BigUint64Array.from(values, BigInt), { flag: 'r+' })
-    return { file, set }
+    const get = (index: number) => Number(new BigUint64Array(new Uint8Array(readFileSync(file)).buffer)[index])
+    return { file, set, get }
   }
 
   return {
     delaySyncs(delayUs) {
-      const { file } = shareNumbers(1)
+      const { file, get } = shareNumbers(1)
       return {
         env: { LD_PRELOAD: library, STRATA_SYNC_DELAY_US: `${delayUs}`, STRATA_SYNC_COUNT_FILE: file },
-        count: () => Number(new BigUint64Array(new Uint8Array(readFileSync(file)).buffer)[0]),
+        count: () => get(0),
       }
     },
     adjustable() {
@@ -66,6 +77,14 @@ export async function buildSlowDisk(directory: string): Promise<SlowDisk | undef
       return {
         env: { LD_PRELOAD: library, STRATA_DISK_MODEL_FILE: file },
         setModel: ({ syncDelayUs, writeBytesPerSecond }) => set(syncDelayUs, writeBytesPerSecond),
+      }
+    },
+    hanging() {
+      const { file, set, get } = shareNumbers(2)
+      return {
+        env: { LD_PRELOAD: library, STRATA_SYNC_HANG_FILE: file },
+        setHung: (isHung) => set(Number(isHung), 0),
+        blockedCount: () => get(1),
       }
     },
     delayReads() {

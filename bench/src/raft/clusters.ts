@@ -122,8 +122,8 @@ export async function startEtcdCluster(directory: string, memberCount: number): 
     impl: 'etcd',
     address: members.map(({ client }) => client).join(','),
     pids: processes.map(({ pid }) => pid),
-    async stop() {
-      for (const process of processes) await process.stop()
+    async stop(signal) {
+      for (const process of processes) await process.stop(signal)
     },
   }
 }

@@ -21,12 +21,21 @@ export interface RegionLayout {
   readonly regionCount: number
 }
 
+/** The key of a record of the Go driver. */
+export const recordKey = (record: number): string => `bench${`${record}`.padStart(11, '0')}`
+
 /** Splits an API V1 cluster into regions with equal numbers of records, and waits until PD has balanced their leaders. */
 export async function spreadRecords(pdAddress: string, layout: RegionLayout): Promise<void> {
+  await splitRecords(pdAddress, layout)
+  await waitForStores(pdAddress, (stores) => areLeadersBalanced(stores, layout.regionCount))
+}
+
+/** Like `spreadRecords`, but does not wait for the leaders. */
+export async function splitRecords(pdAddress: string, layout: RegionLayout): Promise<void> {
   const { mode, recordCount, regionCount } = layout
   const keys = Array.from({ length: regionCount - 1 }, (_, index) => {
     const record = Math.floor(((index + 1) * recordCount) / regionCount)
-    const key = regionKey({ version: 'v1ttl' }, mode, 0, `bench${`${record}`.padStart(11, '0')}`)
+    const key = regionKey({ version: 'v1ttl' }, mode, 0, recordKey(record))
     return Buffer.from(key).toString('hex')
   })
 
@@ -36,7 +45,6 @@ export async function spreadRecords(pdAddress: string, layout: RegionLayout): Pr
     const response = (await requestPd(pdAddress, 'POST', 'regions/split', body)) as { 'processed-percentage': number }
     if (response['processed-percentage'] === 100) at += maxSplitsPerRequest
   }
-  await waitForStores(pdAddress, (stores) => areLeadersBalanced(stores, regionCount))
 }
 
 export const leaderCountOf = ({ status }: PdStore): number => status.leader_count ?? 0
