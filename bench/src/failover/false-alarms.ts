@@ -18,7 +18,7 @@ const roundTripMs = 200
 const blockMs = 1000
 const blockPeriodMs = 10_000
 
-const electionMetric = 'tikv_raftstore_election_total'
+const electionMetric = 'stratakv_raftstore_elections_total'
 const electionTypes = ['failover', 'timeout', 'transfer', 'split'] as const
 
 type Elections = Record<(typeof electionTypes)[number], number>

@@ -17,7 +17,7 @@ export type { CommandBody, PeerConfChange, RegionCommand, SplitRequest } from '.
 export { DiskSpaceGuard, type DiskSpaceGuardOptions } from './disk-space-guard.ts'
 export { StoreRemovedError } from './errors.ts'
 export type { Liveness } from './health/failure-detector.ts'
-export type { StoreState } from './health/store-health.ts'
+export type { StoreState } from './health/store-state.ts'
 export {
   applyStateKey,
   dataEndKey,

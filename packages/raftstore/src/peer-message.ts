@@ -2,7 +2,7 @@ import type { LogIndex, Peer, Region, RegionEpoch, RegionId, StoreId } from '@st
 import type { Message } from '@stratakv/raft'
 import type { DiskUsage } from './disk-space-guard.ts'
 import type { ReplicationLimits } from './health/replication-policy.ts'
-import type { StoreState } from './health/store-health.ts'
+import type { StoreState } from './health/store-state.ts'
 
 /** What a peer says about itself in its Raft messages. */
 export interface PeerStatus {

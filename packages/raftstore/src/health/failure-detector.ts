@@ -1,7 +1,7 @@
 import type { Region, StoreId } from '@stratakv/core'
 import { formsQuorum } from '@stratakv/core/internal'
 import type { LivenessReport } from '../peer-message.ts'
-import type { StoreState } from './store-health.ts'
+import type { StoreState } from './store-state.ts'
 
 /** Each store sends this many liveness reports per failure timeout. */
 export const ticksPerTimeout = 8

@@ -9,6 +9,7 @@ import type { LogWriter } from '../store/log-writer.ts'
 import { type DiskSample, sampleIntervalMs } from './disk-sample.ts'
 import { DiskStats } from './disk-stats.ts'
 import type { ReplicationFlow } from './replication-flow.ts'
+import type { StoreState } from './store-state.ts'
 
 // Whether a store is fit to lead and to follow. docs/reference/slow-stores.md has the rules for operators.
 //
@@ -19,17 +20,6 @@ import type { ReplicationFlow } from './replication-flow.ts'
 // - How much may its leaders send it? `ReplicationPolicy` sets windows while the disk is overloaded. Each follower
 //   reports them, with its `FollowerState`, and its leader's `Followers` keep to them.
 // - Is the disk slower than the others? `DiskStats` go to PD, whose `SlowStoreDetector` compares them.
-
-/**
- * The first of these that applies:
- * - `stopping`: the store is shutting down. This state is final.
- * - `stalled`: a write to the Raft log has taken the failure timeout, or one to the engine three times as long.
- * - `catching-up`: a replica that was opened at startup has not been current since. One without a leader counts only for
- *   the first election timeout, because it has nothing to catch up with. (TiKV 7.5: `busy_on_apply`, tikv/tikv#15874.)
- * - `backlogged`: entries wait so long, here or because of flow control, that a new leader could not serve reads.
- * - `normal`.
- */
-export type StoreState = 'stopping' | 'stalled' | 'catching-up' | 'backlogged' | 'normal'
 
 export interface StoreHealthDeps {
   readonly clock: Clock

@@ -1,13 +1,11 @@
 import type { Clock, LogIndex, RaftLogChange, Random } from '@stratakv/core'
 import type { ReplicaReadGuard } from '@stratakv/core/internal'
 import type { ConfChangeCodec, Entry, Snapshot } from '@stratakv/raft'
-import type { AppliedEntry } from '../apply/apply-entry.ts'
+import type { AppliedEntry, ApplyDelegate } from '../apply/apply-entry.ts'
 import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import type { FailureDetector } from '../health/failure-detector.ts'
-import type { ReplicationFlow } from '../health/replication-flow.ts'
-import type { StoreHealth } from '../health/store-health.ts'
+import type { ReplicationLimits } from '../health/replication-policy.ts'
 import type { PeerMessage } from '../peer-message.ts'
-import type { ApplyQuota } from '../store/apply-quota.ts'
 import type { CommandLimits } from './command-checks.ts'
 import type { CommitLatencyHistogram } from './commit-latency-histogram.ts'
 import type { LeasePolicy } from './lease-policy.ts'
@@ -16,13 +14,14 @@ import type { ReadEntries } from './peer-storage.ts'
 /** What has started an election. `failover` includes the restart of a store, and `timeout` is Raft's own timer. */
 export type ElectionCause = 'failover' | 'timeout' | 'transfer' | 'split'
 
+/** `flow`, `applyQuota` and `health` are the store's `ReplicationFlow`, `ApplyQuota` and `StoreHealth`. */
 export interface ReplicaDeps {
   readonly leases: LeasePolicy
   readonly detector: Pick<FailureDetector, 'acceptsLeaders'>
-  readonly flow: Pick<ReplicationFlow, 'limits' | 'defersSnapshots'>
+  readonly flow: { readonly limits: ReplicationLimits | undefined; readonly defersSnapshots: boolean }
   readonly diskSpace: DiskSpaceGuard
-  readonly applyQuota: Pick<ApplyQuota, 'maxRegionBytes'>
-  readonly health: Pick<StoreHealth, 'isStuck'>
+  readonly applyQuota: { readonly maxRegionBytes: number }
+  readonly health: { isStuck(target: ApplyDelegate): boolean }
   readonly clock: Clock
   readonly random: Random
   readonly confChangeCodec: ConfChangeCodec

@@ -28,7 +28,7 @@ export function createRaftStoreMetrics(clock: Clock, telemetry: Telemetry = noTe
     labels: ['type'],
   })
   const elections = telemetry.counter({
-    name: 'tikv_raftstore_election_total',
+    name: 'stratakv_raftstore_elections_total',
     help: 'Elections that replicas on this store have won, by what started them',
     labels: ['type'],
   })

@@ -6,7 +6,7 @@ import { RegionEpoch } from '@stratakv/proto/metapb'
 import { ExtraMessage, ExtraMessageType, RaftMessage, StoreLivenessState } from '@stratakv/proto/raft-serverpb'
 import { messageFromProto, messageToProto, newMessage } from '@stratakv/raft/internal'
 import type { DiskUsage } from '../disk-space-guard.ts'
-import type { StoreState } from '../health/store-health.ts'
+import type { StoreState } from '../health/store-state.ts'
 import {
   type ExtraMessageKind,
   type LivenessReport,
