@@ -1,12 +1,15 @@
 // @module-tag slow
 import { InvalidArgumentError } from '@stratakv/core'
+import { newMessage } from '@stratakv/raft/internal'
+import { encodeMessage } from '@stratakv/raft/wire'
 import { expect, it } from 'vitest'
-import { MemberGroup } from './member-group.ts'
+import { memberMethods } from '../src/member/member-methods.ts'
+import { type GroupMachine, MemberGroup, ProcessClock } from './member-group.ts'
 
 const fast = { tickIntervalMs: 200, electionIntervalMs: 1000, leaseMs: 1000 }
 
 it.each([
-  { timing: {}, timeoutMs: 3000 },
+  { timing: {}, timeoutMs: 2000 },
   { timing: { electionIntervalMs: 10_000 }, timeoutMs: 10_000 },
   { timing: { leaseMs: 10_000 }, timeoutMs: 10_000 },
   { timing: fast, timeoutMs: 1000 },
@@ -23,7 +26,7 @@ it.each([
   await group.clock.advance(2 * timeoutMs)
   expect(leader.member!.current === driver).toBe(true)
   leader.clock.pause()
-  await group.until(() => group.serving.some((machine) => machine !== leader), 2.1 * timeoutMs)
+  await group.until(() => group.serving.some((machine) => machine !== leader), 1.05 * timeoutMs)
   await group.stop()
 })
 
@@ -55,6 +58,135 @@ it('never has two leaders after the followers restart with a shorter timeout', a
   await group.until(() => group.serving.some((machine) => machine !== leader))
   expect(group.serving.length).toBe(1)
   await group.stop()
+})
+
+/** A group with the default timing, whose leader has served for a while. */
+async function runningGroup(seed: number, count = 3, latencyMs = 0.5) {
+  const group = new MemberGroup(seed, count)
+  Object.assign(group, { timing: {}, latencyMs })
+  await group.start()
+  const leader = await group.leader()
+  await group.until(() => leader.member!.members.filter(({ isVoter }) => isVoter).length === count)
+  await group.clock.advance(3000 + 70 * seed)
+  const isReplaced = () => group.serving.some((machine) => machine !== leader)
+  return { group, leader, isReplaced, followers: group.machines.filter((machine) => machine !== leader) }
+}
+
+/** Delivers a message as if `from` had sent it. */
+function deliver(from: GroupMachine, to: GroupMachine, type: 'pre-vote-response', fields: object) {
+  const [sender, receiver] = [from.member!.self, to.member!.self]
+  const messages = [encodeMessage({ ...newMessage(type, receiver.id, sender.id, 100), ...fields })]
+  const step = to.member!.methods.find(({ method }) => method.path === memberMethods.step.path)!
+  ;(step.handle as (request: object) => void)({ cluster: '', from: sender, to: receiver.id, messages })
+}
+
+/** Ends the process of a machine that stays up, and so refuses connections. */
+function kill(group: MemberGroup, machine: GroupMachine): void {
+  machine.crash('process')
+  machine.clock = new ProcessClock(group.clock)
+}
+
+it.each([3, 5])('replaces an isolated leader of %i members in one election', async (count) => {
+  for (const seed of [1, 2, 3, 4]) {
+    const { group, leader, isReplaced } = await runningGroup(seed, count)
+    group.isolate(leader)
+    await group.until(isReplaced, 2100)
+    expect(group.serving.length).toBe(1)
+    await group.stop()
+  }
+})
+
+it('replaces a leader that can send but not receive', async () => {
+  const { group, leader, followers, isReplaced } = await runningGroup(1)
+  for (const { address } of followers) group.cut.add(`${address}>${leader.address}`)
+  await group.until(isReplaced, 2400)
+  await group.stop()
+})
+
+it('replaces a leader whose disk hangs 1.5 s after its next write', async () => {
+  const { group, leader, isReplaced } = await runningGroup(1)
+  leader.syncMs = 10_000
+  leader.member!.current!.timestamps(1).catch(() => {})
+  await group.until(isReplaced, 1600)
+  leader.syncMs = 0
+  await group.stop()
+})
+
+it('keeps its leader at a round trip of 200 ms, while each member in turn pauses for 1 s', async () => {
+  const { group, leader } = await runningGroup(1, 3, 100)
+  const driver = leader.member!.current
+  for (const { clock } of [...group.machines, ...group.machines]) {
+    clock.pause()
+    await group.clock.advance(1000)
+    clock.resume()
+    await group.clock.advance(2070)
+  }
+  expect(leader.member!.current === driver).toBe(true)
+  await group.stop()
+})
+
+it('keeps its leader when all members pause together', async () => {
+  const { group, leader } = await runningGroup(1)
+  const driver = leader.member!.current
+  for (const { clock } of group.machines) clock.pause()
+  await group.clock.advance(10_000)
+  for (const { clock } of group.machines.toReversed()) clock.resume()
+  await group.clock.advance(3000)
+  expect(leader.member!.current === driver).toBe(true)
+  await group.stop()
+})
+
+it('grants no vote during a lease, even after a late response with a higher term', async () => {
+  const { group, leader, followers, isReplaced } = await runningGroup(1)
+  const [candidate, voter] = followers as [GroupMachine, GroupMachine]
+  group.cut.add(`${leader.address}>${candidate.address}`)
+  await group.clock.advance(5000)
+  group.isolate(leader)
+  deliver(candidate, voter, 'pre-vote-response', { reject: true })
+  await group.until(isReplaced)
+  expect(group.serving.length).toBe(1)
+  await group.stop()
+})
+
+it('re-elects its leader at once after all members have restarted', async () => {
+  const { group, leader, followers } = await runningGroup(1)
+  for (const machine of group.machines) kill(group, machine)
+  await group.clock.settle(leader.start(), 1000)
+  await group.clock.advance(1000)
+  await group.clock.settle(followers[0]!.start(), 1000)
+  expect(await group.leader(100)).toBe(leader)
+  await group.stop()
+})
+
+it('lets a restarted leader neither depose its successor nor serve beside it', async () => {
+  const { group, leader, isReplaced } = await runningGroup(1)
+  leader.crash()
+  await group.until(isReplaced)
+  const successor = await group.leader()
+  const driver = successor.member!.current
+  await group.clock.settle(leader.start(), 1000)
+  await group.clock.advance(5000)
+  expect(group.serving.map(({ member }) => member!.current === driver)).toEqual([true])
+  await group.stop()
+})
+
+it.each([
+  ['are shutting down', (_group: MemberGroup, machine: GroupMachine) => machine.member!.beginShutdown(), 300],
+  ['have just stopped', kill, 0],
+])('does not delay the shutdown of a leader whose followers %s', async (_what, stop, delayMs) => {
+  const { group, leader, followers } = await runningGroup(1)
+  for (const machine of followers) stop(group, machine)
+  await group.clock.advance(delayMs)
+  leader.member!.beginShutdown()
+  await expect(group.clock.settle(leader.member!.resign(), 100)).rejects.toHaveProperty('code', 'PD_MEMBER_CHANGE')
+  await group.stop()
+})
+
+it('closes a leader at once whose commit has no quorum left', async () => {
+  const { group, leader, followers } = await runningGroup(1)
+  for (const machine of followers) kill(group, machine)
+  leader.member!.current!.timestamps(1).catch(() => {})
+  await group.clock.settle(leader.stop(), 100)
 })
 
 it('rejects an election interval of fewer than five ticks', async () => {

@@ -2,6 +2,7 @@ import { MiB } from '@stratakv/core'
 import { type CheckedConfig, ConfigValueError, configSchema } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
 import { readToml } from '../src/config/config-schema.ts'
+import { pdMemberTiming } from '../src/config/related-keys.ts'
 
 const schema = configSchema()
 const check = (key: string, value: unknown): CheckedConfig => schema.check(new Map([[key, value]]))
@@ -370,4 +371,13 @@ describe('the formatted config', () => {
     expect(keys.map(({ key }) => key)).toEqual([...schema.keys.keys()])
     for (const { key, doc } of keys) expect(doc, key).toMatch(/^[A-Z].*\.$/s)
   })
+})
+
+it.each([
+  [{}, [250, 2000, 2000]],
+  [{ 'raftstore.store-failure-timeout': 8000 }, [1000, 8000, 8000]],
+  [{ 'tick-interval': 500 }, [500, 2500, 2500]],
+  [{ 'election-interval': 1000, lease: 3 }, [125, 1000, 3000]],
+])("PD's timing follows the store failure timeout unless it is set: %o", (values, expected) => {
+  expect(Object.values(pdMemberTiming(schema.complete(values)))).toEqual(expected)
 })

@@ -10,8 +10,8 @@ export interface LeaderTransferDeps {
   readonly findMember: (id: MemberId) => GroupMember | undefined
   /** Picks the transfer target. Returns `undefined` if there is none. */
   readonly pickTransferee: () => MemberId | undefined
-  /** Calls the listener after each leader change. Returns an unsubscribe function. */
-  readonly subscribe: (listener: () => void) => () => void
+  /** True if this member is shutting down, and member `id` is too or is unreachable. */
+  readonly isHopeless: (id: MemberId) => boolean
 }
 
 export interface LeaderTransferOptions {
@@ -23,6 +23,8 @@ export interface LeaderTransferOptions {
 export class LeaderTransfer {
   readonly #deps: LeaderTransferDeps
   readonly #options: LeaderTransferOptions
+  /** One check per caller that waits for a transfer. */
+  readonly #checks = new Set<() => void>()
 
   constructor(deps: LeaderTransferDeps, options: LeaderTransferOptions) {
     this.#deps = deps
@@ -39,7 +41,7 @@ export class LeaderTransfer {
     if (!transferee.isVoter)
       throw memberChangeError(`${transferee.name} has not caught up and cannot become the leader yet`)
     node.transferLeader(id)
-    await this.#waitForNewLeader()
+    await this.#waitForNewLeader(id)
     if (node.leader !== id) throw memberChangeError(`leader transfer to ${transferee.name} did not complete`)
   }
 
@@ -56,23 +58,29 @@ export class LeaderTransfer {
   tryStart(): void {
     const { node, pickTransferee } = this.#deps
     const transferee = pickTransferee()
-    if (node.activeLeaderTerm === undefined || node.status.transferee !== 0 || transferee === undefined) return
+    if (node.status.role !== 'leader' || node.status.transferee !== 0 || transferee === undefined) return
     node.transferLeader(transferee)
   }
 
-  /** Resolves when another member is the leader, or after the timeout. */
-  #waitForNewLeader(): Promise<void> {
-    const { clock, node, self, subscribe } = this.#deps
+  /** Must be called when the leader or the availability of a member may have changed. */
+  onChange(): void {
+    for (const check of this.#checks) check()
+  }
+
+  /** Resolves when another member is the leader, when the transfer is hopeless, or after the timeout. */
+  #waitForNewLeader(transferee: MemberId): Promise<void> {
+    const { clock, node, self, isHopeless } = this.#deps
     return new Promise((resolve) => {
       const finish = () => {
         timer.cancel()
-        unsubscribe()
+        this.#checks.delete(check)
         resolve()
       }
       const timer = clock.after(this.#options.timeoutMs, finish)
-      const unsubscribe = subscribe(() => {
-        if (node.leader !== self && node.leader !== 0) finish()
-      })
+      const check = () => {
+        if ((node.leader !== self && node.leader !== 0) || isHopeless(transferee)) finish()
+      }
+      this.#checks.add(check)
     })
   }
 }

@@ -11,6 +11,8 @@ export interface MemberRequestHeader {
   readonly from: MemberInfo
   /** How long the receiver may rely on the sender's confirmation of its leadership, in ms. */
   readonly leaseMs?: number | undefined
+  /** True if the sender is shutting down, so that leadership must not be transferred to it. */
+  readonly isShuttingDown?: boolean | undefined
   /** The intended receiver. The receiver checks this id, because another member may have taken over the address. */
   readonly to: MemberId
 }

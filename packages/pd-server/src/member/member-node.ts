@@ -8,9 +8,9 @@ import {
   type NumberedReady,
   RaftError,
   type RaftStatus,
-  RestartVoteGuard,
   type Snapshot,
 } from '@stratakv/raft'
+import { newMessage } from '@stratakv/raft/internal'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { pdBusyError } from '../errors.ts'
 import { decodeRecord, encodeRecord, type MetadataChange } from '../metadata-format.ts'
@@ -19,15 +19,15 @@ import { validateChanges } from '../metadata-validation.ts'
 import { encodeDecimal, metadataKeys } from '../persisted-values.ts'
 import { FollowerMonitor } from './follower-monitor.ts'
 import { encodeApplyState, groupKeys, type MemberApplyState } from './group-records.ts'
-import { InflightWrites } from './inflight-writes.ts'
 import { LeaderDiskMonitor } from './leader-disk-monitor.ts'
 import { LeaderLease } from './leader-lease.ts'
 import { memberLogError, PdNotLeaderError } from './member-errors.ts'
 import type { MemberId } from './member-info.ts'
 import type { MemberRaftLog } from './member-raft-log.ts'
-import { type MemberTiming, maxLeaseMs } from './member-timing.ts'
+import { type MemberTiming, restartGuardMs } from './member-timing.ts'
 import { Proposals } from './proposals.ts'
 import type { MetadataEntries } from './snapshot-transfer.ts'
+import { VoteGuard } from './vote-guard.ts'
 
 export interface MemberNodeDeps {
   readonly clock: Clock
@@ -68,6 +68,13 @@ const maxUncommittedBytes = 64 * 1024 * 1024
 const maxApplyingBytes = 1024 * 1024
 /** The leader renews its lease at least this often per lease, so that a few slow responses do not interrupt it. */
 const minRenewalsPerLease = 4
+/** A pause of this process counts as at most this fraction of the election timeout. */
+const maxPauseFraction = 1 / 8
+/**
+ * A leader's disk has stalled if it applies no committed entry for this fraction of the election timeout. By default
+ * that is 1.5 s, of which the rest of the TSO window covers 1 s.
+ */
+const maxStallFraction = 3 / 4
 
 /**
  * - `running`: Readies are handled. One that has a snapshot leads to `restoring`.
@@ -95,7 +102,7 @@ export class MemberNode {
   readonly #options: MemberNodeOptions
   readonly #node: AsyncReadyNode
   readonly #lease: LeaderLease
-  readonly #voteGuard: RestartVoteGuard
+  readonly #voteGuard: VoteGuard
   readonly #proposals = new Proposals()
   /** Readies that are not yet durable, or that wait for an earlier Ready to become durable. Oldest first. */
   readonly #unpersisted: PendingReady[] = []
@@ -105,13 +112,14 @@ export class MemberNode {
   #confState: MemberApplyState['confState']
   /** The number of entries that were submitted to the metadata store and are not yet durable. 0 while `restoring`. */
   #applyingCount = 0
-  readonly #writes: InflightWrites
   /** The data of the snapshot that Raft has accepted, until its restore begins. */
   #receivedSnapshot: { readonly index: LogIndex; readonly entries: MetadataEntries } | undefined
   /** The last term in which this member sent MsgTimeoutNow. */
   #transferTerm: Term = 0
-  /** Before its restart, this member may have confirmed a longer lease. Its timers start once that has expired. */
-  #heldTicks: number
+  /** The vote requests with which a restarted leader asks to be re-elected, while that campaign lasts. */
+  #reelectionRequests: Message[] | undefined
+  /** Ticks for which committed entries have waited without one being applied. */
+  #stalledTicks = 0
   #ticksSinceRenewal = 0
   #isPollScheduled = false
   #state: MemberNodeState = 'running'
@@ -125,11 +133,7 @@ export class MemberNode {
     this.#confState = applyState.confState
     this.#lease = new LeaderLease(clock, leaseMs)
     this.followers = new FollowerMonitor(electionTicks)
-    this.#writes = new InflightWrites(clock, (error) => this.#fail(error))
-
-    const isSoleVoter = applyState.confState.voters.length === 1 && applyState.confState.voters[0] === id
-    this.#voteGuard = new RestartVoteGuard(startup === 'restored' && !isSoleVoter ? electionTicks : 0)
-    this.#heldTicks = startup === 'restored' && !isSoleVoter ? Math.ceil((maxLeaseMs - leaseMs) / tickMs) : 0
+    this.#voteGuard = new VoteGuard(maxPauseFraction * electionTicks * tickMs)
 
     this.#node = new AsyncReadyNode(
       { storage: log.storage, confChangeCodec: eraftConfChangeCodec, random },
@@ -143,12 +147,18 @@ export class MemberNode {
         maxUncommittedBytes,
         maxInflightCount: 64,
         stepDownOnRemoval: false,
+        avoidSplitVotes: true,
         takeBuffers: true,
       },
     )
 
     // Campaign immediately if there can be no other leader.
+    const isSoleVoter = applyState.confState.voters.length === 1 && applyState.confState.voters[0] === id
     if (isSoleVoter || startup === 'creator') this.#node.campaign()
+    else if (startup === 'restored') {
+      this.#voteGuard.extend(restartGuardMs, clock.now())
+      if (log.hasLedInTerm) this.#seekReelection()
+    }
     this.#schedulePoll()
   }
 
@@ -184,19 +194,16 @@ export class MemberNode {
     return this.activeLeaderTerm === term && this.#lease.isValid(term)
   }
 
-  /** Age of the oldest disk write in flight; 0 if there is none. */
-  get oldestWriteAgeMs(): number {
-    return this.#writes.oldestAgeMs
+  /** True if this member's disk keeps it from applying entries that a quorum has made durable. */
+  get isDiskStalled(): boolean {
+    return this.#stalledTicks >= maxStallFraction * this.#options.electionTicks
   }
 
   tick(): void {
     if (this.#state === 'stopped') return
-    if (this.#node.role !== 'follower') this.#heldTicks = 0
-    if (this.#heldTicks > 0) this.#heldTicks--
-    else {
-      this.#voteGuard.tick()
-      this.#node.tick()
-    }
+    this.#abdicateIfUnanswered()
+    this.#tickElection()
+    this.#stalledTicks = this.#node.status.committed > this.#applyState.index ? this.#stalledTicks + 1 : 0
     const { role, term } = this.#node
     this.followers.tick(role === 'leader' ? this.#node.progress : new Map(), this.#node.status.committed)
     // The leader transfer was aborted, but its MsgTimeoutNow may still reach the target. This leader can therefore
@@ -206,9 +213,68 @@ export class MemberNode {
     const { tickMs, heartbeatTicks } = this.#options
     const renewalTicks = Math.min(heartbeatTicks, this.#lease.durationMs / minRenewalsPerLease / tickMs)
     if (++this.#ticksSinceRenewal >= renewalTicks || !this.#lease.isValid(term)) this.#renewLease()
-    if (this.#state !== 'restoring') this.#writes.add(this.#deps.log.maybeCompact(this.#applyState.index))
+    if (this.#state !== 'restoring') this.#watch(this.#deps.log.maybeCompact(this.#applyState.index))
     this.#schedulePoll()
     this.#deps.onChange()
+  }
+
+  /** Raft's own timers run only while the vote guard is inactive. They repeat an election that has failed. */
+  #tickElection(): void {
+    if (this.#node.role !== 'candidate') this.#reelectionRequests = undefined
+    const requests = this.#voteGuard.tick(this.#deps.clock.now())
+    if (requests !== undefined) this.#startElection(requests)
+    else if (!this.#voteGuard.isActive) this.#node.tick()
+    else for (const request of this.#reelectionRequests ?? []) this.#deps.send(request)
+  }
+
+  /**
+   * Only as many voters as form a quorum, those with the greatest ids, time out together. The others wait a little longer,
+   * because two candidates could otherwise win their pre-votes and split the vote.
+   */
+  #electionTimeoutMs(leader: MemberId): number {
+    const { id, electionTicks, heartbeatTicks, tickMs } = this.#options
+    const { voters } = this.#confState
+    const rank = voters.filter((voter) => voter > id && voter !== leader).length
+    return (electionTicks + (2 * rank > voters.length ? heartbeatTicks : 0)) * tickMs
+  }
+
+  /**
+   * Campaigns without a random delay: Raft's `avoidSplitVotes` breaks the tie between simultaneous pre-votes.
+   * @param requests the vote requests of the members whose guards have ended earlier
+   */
+  #startElection(requests: readonly Message[]): void {
+    this.#reelectionRequests = undefined
+    this.#node.forgetLeader()
+    this.#node.addMissedTicks(this.#options.electionTicks)
+    this.#node.campaign()
+    for (const request of requests) this.step(request)
+  }
+
+  /**
+   * The leader of a term may be elected for the next term at once, as in a transfer to itself: its lease has ended with
+   * its process, and earlier leases before its election. If another member has won a later term, it cannot win.
+   */
+  #seekReelection(): void {
+    const { id } = this.#options
+    this.#reelectionRequests = []
+    // Raft requires another node as the sender, but does not use it.
+    const sender = this.#confState.voters.find((voter) => voter !== id)!
+    this.#node.step(newMessage('timeout-now', id, sender, this.#node.term))
+  }
+
+  /**
+   * A leader that no voter has answered for an election timeout tells one of them to take over, and steps down. If only
+   * its inbound traffic is lost, its heartbeats have kept their vote guards active.
+   */
+  #abdicateIfUnanswered(): void {
+    const { id } = this.#options
+    const others = this.#confState.voters.filter((voter) => voter !== id)
+    if (this.#node.role !== 'leader' || others.length === 0) return
+    if (!others.every((voter) => this.followers.isSilent(voter))) return
+    const matchOf = (voter: MemberId) => this.#node.progress.get(voter)?.match ?? 0
+    const successor = others.reduce((best, voter) => (matchOf(voter) > matchOf(best) ? voter : best))
+    this.#send([newMessage('timeout-now', successor, id, this.#node.term)])
+    this.#node.stepDown()
   }
 
   /** Reclaims disk space used by the Raft log. */
@@ -221,12 +287,15 @@ export class MemberNode {
   /** @param entries the snapshot data, if the message is a snapshot */
   step(message: Message, entries?: MetadataEntries): void {
     // Forwarded proposals are dropped: they could overwrite what a later leader has written.
-    if (this.#state === 'stopped' || message.type === 'propose' || !this.#voteGuard.allows(message)) return
+    if (this.#state === 'stopped' || message.type === 'propose' || this.#voteGuard.defer(message)) return
     // The snapshot data is passed separately from the snapshot message. Drop a message that comes without its data.
     if (message.type === 'snapshot' && entries === undefined) return
 
     if (message.type === 'heartbeat-response' || message.type === 'append-response')
       this.followers.onResponse(message.from)
+    const isFromLeader = message.type === 'heartbeat' || message.type === 'append' || message.type === 'snapshot'
+    if (isFromLeader && message.term >= this.#node.term)
+      this.#voteGuard.extend(this.#electionTimeoutMs(message.from), this.#deps.clock.now())
     const wasSnapshotPending = this.#node.pendingSnapshot?.index === message.snapshot?.index
     try {
       this.#node.step(message)
@@ -285,6 +354,13 @@ export class MemberNode {
         eraftConfChangeCodec.encode({ transition: 'auto', changes, context }),
       )
     })
+  }
+
+  /** Makes this member a follower, if it is the leader. */
+  stepDown(): void {
+    if (this.#state === 'stopped') return
+    this.#node.stepDown()
+    this.#schedulePoll()
   }
 
   /** Transfers leadership to a voter once its log has caught up. */
@@ -367,7 +443,7 @@ export class MemberNode {
 
     if (snapshot !== undefined) {
       if (this.#state === 'running') this.#state = 'restoring'
-      this.#writes.add(this.#restore(ready, snapshot))
+      this.#watch(this.#restore(ready, snapshot))
       return
     }
 
@@ -386,14 +462,18 @@ export class MemberNode {
       this.#onPersisted(pending)
     }
     if (written === undefined) this.#onPersisted(pending)
-    else this.#writes.add(written.then(onWritten))
+    else this.#watch(written.then(onWritten))
 
-    for (const entry of committedEntries) this.#writes.add(this.#apply(entry))
+    for (const entry of committedEntries) this.#watch(this.#apply(entry))
   }
 
   #onRoleChanged(): void {
     this.disk.reset()
-    if (this.#node.role !== 'leader') {
+    this.#stalledTicks = 0
+    if (this.#node.role === 'leader') {
+      this.#voteGuard.release()
+      this.#deps.log.onElected(this.#node.term)
+    } else {
       this.#lease.expire()
       this.#proposals.failAll(new PdNotLeaderError(undefined))
     }
@@ -408,6 +488,7 @@ export class MemberNode {
         this.#transferTerm = message.term
         this.#deps.onChange()
       }
+      if (message.type === 'vote') this.#reelectionRequests?.push(message)
       this.#deps.send(message)
     }
   }
@@ -443,6 +524,7 @@ export class MemberNode {
     if (checksInvariants) assert(index === this.#applyState.index + 1, 'entries are applied in order, without gaps')
     const wasActiveLeader = this.activeLeaderTerm !== undefined
     this.#applyState = applyState
+    this.#stalledTicks = 0
     this.#node.appliedTo(index)
     this.#proposals.onApplied(entry)
     if (!wasActiveLeader) this.#renewLease()
@@ -489,6 +571,10 @@ export class MemberNode {
     this.#node.persisted(ready.number)
     this.#deps.onChange()
     this.#schedulePoll()
+  }
+
+  #watch(write: Promise<unknown>): void {
+    write.catch((error: Error) => this.#fail(error))
   }
 
   /** Stops Raft after a failed or lost write. Otherwise the member could vouch for data that it does not have. */

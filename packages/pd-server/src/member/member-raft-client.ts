@@ -93,7 +93,9 @@ export class MemberRaftClient {
     const { rpc, timeRequest, onUnreachable, onRejected } = this.#deps
     const onResponse = timeRequest(id)
     try {
-      const call = rpc.unary(address, memberMethods.step, request, { timeoutMs: this.#options.timeoutMs })
+      // The reconnect backoff is skipped, because it would delay the election after a member has restarted.
+      const options = { timeoutMs: this.#options.timeoutMs, skipBackoff: true }
+      const call = rpc.unary(address, memberMethods.step, request, options)
       const response: MemberResponse = isPromise(call) ? await call : call
       onResponse()
       if ((response.isRemoved || response.isReplaced || response.activeAt !== undefined) && !this.#isClosed)

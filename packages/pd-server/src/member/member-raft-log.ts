@@ -28,6 +28,8 @@ interface LogState extends HardState {
   readonly base: LogPosition
   /** Index of the snapshot that is being applied to the metadata and the log; 0 if there is none. */
   readonly restoring: LogIndex
+  /** A term in which this member was elected, usually the last such term. Version 0.2.0 does not update it. */
+  readonly leaderTerm?: Term
 }
 
 const initialLogState: LogState = { term: 0, vote: 0, commit: 0, base: { index: 0, term: 0 }, restoring: 0 }
@@ -118,6 +120,16 @@ export class MemberRaftLog {
   static async create(engine: RaftLogEngine, { index, term }: LogPosition): Promise<void> {
     const state: LogState = { ...initialLogState, term, commit: index, base: { index, term } }
     await engine.write([{ type: 'clean', regionId }, putState(state)], { sync: true })
+  }
+
+  /** True if this member was the leader in its current term. False if that is not known. */
+  get hasLedInTerm(): boolean {
+    return this.#state.leaderTerm === this.storage.initialState().hardState.term
+  }
+
+  /** Records this member's election with the next write. */
+  onElected(term: Term): void {
+    this.#state = { ...this.#state, leaderTerm: term }
   }
 
   /**

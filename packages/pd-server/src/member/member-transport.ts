@@ -40,12 +40,18 @@ export interface MemberTransportOptions {
   readonly leaseMs: number
 }
 
+/** What the last request of a member said, or `unreachable` if a request to it has failed since. */
+export type PeerState = 'available' | 'shutting-down' | 'unreachable'
+
 /** The Raft transport between PD members: batched messages, and chunked snapshots. */
 export class MemberTransport {
+  /** Reported to the other members in every request. */
+  isShuttingDown = false
   readonly #deps: MemberTransportDeps
   readonly #options: MemberTransportOptions
   readonly #raftClient: MemberRaftClient
   readonly #incoming = new IncomingSnapshots()
+  readonly #peerStates = new Map<MemberId, PeerState>()
   /** The latest snapshot, kept until all transfers have finished. */
   #cachedSnapshot: { readonly index: number; readonly entries: MetadataEntries } | undefined
   #lastTransferId = 0
@@ -69,7 +75,10 @@ export class MemberTransport {
           const sentAt = deps.clock.now()
           return () => roundTrips.observe((deps.clock.now() - sentAt) / 1000, id.toString(16))
         },
-        onUnreachable: (id) => deps.node().reportUnreachable(id),
+        onUnreachable: (id) => {
+          this.#peerStates.set(id, 'unreachable')
+          deps.node().reportUnreachable(id)
+        },
         onRejected: deps.onRejected,
       },
       options,
@@ -83,6 +92,7 @@ export class MemberTransport {
         this.#admit(request, (isSenderRemoved) => {
           let isRejected = false
           const { from, leaseMs = 0 } = request
+          this.#peerStates.set(from.id, request.isShuttingDown ? 'shutting-down' : 'available')
           if (leaseMs > 0) this.#deps.node().limitLease(from.id, leaseMs)
           for (const record of request.messages) {
             const message = decodeOrReject(record)
@@ -103,6 +113,10 @@ export class MemberTransport {
         }),
       ),
     ]
+  }
+
+  stateOf(id: MemberId): PeerState {
+    return this.#peerStates.get(id) ?? 'available'
   }
 
   /** Takes a snapshot of the metadata. The key-value pairs are cached until sent, and are not in the result. */
@@ -158,6 +172,7 @@ export class MemberTransport {
       from: this.#deps.self,
       to,
       leaseMs: this.#options.leaseMs,
+      isShuttingDown: this.isShuttingDown,
     }
   }
 

@@ -30,6 +30,8 @@ export interface MembershipChangesDeps {
   readonly self: MemberId
   readonly members: () => readonly GroupMember[]
   readonly isRemoved: (info: MemberInfo) => boolean
+  /** False for a member that is shutting down or unreachable. */
+  readonly isAvailable: (id: MemberId) => boolean
 }
 
 /** Membership changes of the PD Raft group. On a follower, calls reject with PdNotLeaderError. */
@@ -128,14 +130,15 @@ export class MembershipChanges {
   }
 
   /**
-   * Picks the leader transfer target: the active voter with the highest match index. Returns `undefined` if there is
-   * none.
+   * Picks the leader transfer target: the responsive voter with the highest match index that is not shutting down.
+   * Returns `undefined` if there is none.
    */
   pickTransferee(): MemberId | undefined {
-    const { node, self, members } = this.#deps
+    const { node, self, members, isAvailable } = this.#deps
+    const responds = (id: MemberId) => ['up', 'lagging'].includes(node.followers.stateOf(id))
     const matchOf = ({ id }: MemberInfo) => node.progress.get(id)?.match ?? 0
     return members()
-      .filter(({ id, isVoter }) => isVoter && id !== self && this.#isActive(id))
+      .filter(({ id, isVoter }) => isVoter && id !== self && responds(id) && isAvailable(id))
       .sort((left, right) => matchOf(right) - matchOf(left))[0]?.id
   }
 

@@ -84,11 +84,6 @@ export interface PlacementDriverMemberOptions extends PlacementDriverOptions, Me
 
 /** Interval between group discovery attempts. */
 const discoveryIntervalMs = 300
-/**
- * Disk stall duration, in election timeouts, after which the leader transfers leadership. A stalled disk on the leader
- * blocks every PD write.
- */
-const maxStalledTimeouts = 2
 const purgeIntervalMs = 10_000
 
 /**
@@ -361,6 +356,14 @@ export class PlacementDriverMember {
   }
 
   /**
+   * Announces that this member is about to close. It keeps serving, but no leader picks it as a successor, and it no
+   * longer waits for members that are shutting down or unreachable. Call it as the first step of a shutdown.
+   */
+  beginShutdown(): void {
+    this.#transport.isShuttingDown = true
+  }
+
+  /**
    * Waits for calls in flight, persists pending changes if this member is the leader, and stops. Does not transfer
    * leadership: see `resign`.
    */
@@ -371,6 +374,7 @@ export class PlacementDriverMember {
 
   async #close(): Promise<void> {
     if (this.#state === 'running') this.#state = 'closing'
+    this.beginShutdown()
     this.#discovery.close()
     // Keep ticking while the PD instance closes. If there is no quorum, the ticks make the leader step down, which
     // rejects pending commits that would otherwise hang forever.
@@ -432,6 +436,7 @@ export class PlacementDriverMember {
       self: this.self.id,
       members: () => this.#members,
       isRemoved: (info) => formerMembership(store, info) === 'removed',
+      isAvailable: (id) => this.#transport.stateOf(id) === 'available',
     })
     this.#leaderTransfer = new LeaderTransfer(
       {
@@ -440,7 +445,7 @@ export class PlacementDriverMember {
         self: this.self.id,
         findMember: (id) => this.#findMember(id),
         pickTransferee: () => this.#membershipChanges.pickTransferee(),
-        subscribe: (listener) => this.subscribe(listener),
+        isHopeless: (id) => this.#transport.isShuttingDown && this.#transport.stateOf(id) !== 'available',
       },
       { timeoutMs: 2 * this.#electionTimeoutMs },
     )
@@ -507,6 +512,11 @@ export class PlacementDriverMember {
     return known !== undefined && isSameMemberInfo(known, this.self) ? 'known' : 'outdated'
   }
 
+  get #isQuorumReachable(): boolean {
+    const voters = this.#members.filter(({ isVoter }) => isVoter)
+    return 2 * voters.filter(({ id }) => this.#transport.stateOf(id) !== 'unreachable').length > voters.length
+  }
+
   get #isStopped(): boolean {
     return this.#state === 'stopped'
   }
@@ -524,11 +534,12 @@ export class PlacementDriverMember {
       if (this.#isStopped) return
       this.#scheduleTick()
       this.#node.tick()
-      const isStalled = this.#node.oldestWriteAgeMs > maxStalledTimeouts * this.#electionTimeoutMs
+      // Stepping down fails the pending commits, which would otherwise delay the shutdown until Raft's quorum check.
+      if (this.#transport.isShuttingDown && !this.#isQuorumReachable) this.#node.stepDown()
       const isSlow = this.#node.disk.shouldResign(() => this.current?.hasEvictedSlowStore() === true)
       // A leader that has removed itself transfers leadership on a tick rather than immediately: the other members
       // cannot take over until they have applied the removal.
-      if (this.#isRemoved || isStalled || isSlow) this.#leaderTransfer.tryStart()
+      if (this.#isRemoved || this.#node.isDiskStalled || isSlow) this.#leaderTransfer.tryStart()
       // Failures are retried on the next tick.
       this.#membershipChanges.promote().catch(rethrowUnexpected)
       if (++this.#tickCount % Math.ceil(purgeIntervalMs / this.#timing.tickMs) === 0)
@@ -566,6 +577,7 @@ export class PlacementDriverMember {
     }
     this.#hasSeenLeader ||= this.#leaderTerm !== undefined || (node.leader !== 0 && node.leader !== this.self.id)
     if (this.#isRemoved && node.status.role !== 'leader') this.#fail(memberRemovedError(this.self.id))
+    this.#leaderTransfer.onChange()
     this.#notify()
   }
 

@@ -118,10 +118,9 @@ export class ConfigSchema {
       }
       if (value === undefined) continue
       // A duration is a number in `Config` but a string in the file, which is the format that `parse` expects.
-      const parsed = definition.parse(
-        key,
-        typeof value === typeof definition.default ? definition.format(value) : value,
-      )
+      const isParsed =
+        typeof value === typeof definition.default || (definition.default === 'auto' && typeof value === 'number')
+      const parsed = definition.parse(key, isParsed ? definition.format(value) : value)
       if (typeof parsed === 'number' && parsed !== value)
         throw new ConfigValueError(key, value, `an integer number of bytes or milliseconds, such as ${parsed}`)
       // The copy keeps the caller from mutating a list or table after its validation.

@@ -166,6 +166,16 @@ export function duration(defaultText: string, min: string, doc: string, max?: st
   return schema(milliseconds, { default: parseDuration(defaultText)!, doc, expected, format: formatDuration })
 }
 
+/** Makes a numeric key accept `"auto"`, which becomes its default. */
+export function orAuto(key: ConfigKey<number>): ConfigKey<number | 'auto'> {
+  return {
+    default: 'auto',
+    doc: key.doc,
+    parse: (name, value) => (value === 'auto' ? value : key.parse(name, value)),
+    format: (value) => (typeof value === 'number' ? key.format(value) : value),
+  }
+}
+
 /**
  * Like {@link duration}, but also accepts an integer number of milliseconds, as TiKV does for some keys that used to be
  * numeric.

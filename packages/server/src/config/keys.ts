@@ -15,6 +15,7 @@ import {
   oneOf,
   online,
   optionalPath,
+  orAuto,
   path,
   schema,
   size,
@@ -301,20 +302,26 @@ export const configKeys = {
     'Time span of one column of the Key Visualizer heatmap. Older columns are merged; with one-minute columns the history covers 5 weeks. Regions must send heartbeats at least this often: see raftstore.pd-heartbeat-tick-interval.',
   ),
 
-  'tick-interval': duration(
-    '500ms',
-    '10ms',
-    'For a PD with several members: interval between the heartbeats of the leader. It sends them more often if its lease requires that, at least every 600ms.',
+  'tick-interval': orAuto(
+    duration(
+      '250ms',
+      '10ms',
+      'For a PD with several members: interval between the heartbeats of the leader. It sends them more often if its lease requires that, at least every 600ms. "auto" = an eighth of election-interval.',
+    ),
   ),
-  'election-interval': duration(
-    '3s',
-    '50ms',
-    'For a PD with several members: a follower starts an election after one to two times this long without a heartbeat. Raise it on slow or busy machines. Must be at least five times tick-interval.',
+  'election-interval': orAuto(
+    duration(
+      '2s',
+      '50ms',
+      'For a PD with several members: a follower starts an election after this long without a heartbeat. Must be at least five times tick-interval. "auto" = raftstore.store-failure-timeout, or five times tick-interval if that is longer.',
+    ),
   ),
-  lease: integer(
-    3,
-    { min: 1, max: 3600 },
-    'For a PD with several members: seconds for which a leader that does not respond keeps its leadership. The longer of this and election-interval applies.',
+  lease: orAuto(
+    integer(
+      2,
+      { min: 1, max: 3600 },
+      'For a PD with several members: seconds for which a leader that does not respond keeps its leadership. The longer of this and election-interval applies. "auto" = election-interval.',
+    ),
   ),
   ...pdKeys,
 } as const

@@ -17,6 +17,11 @@ export const raftKeys = {
     '0s',
     'Maximum leader lease, during which a leader serves reads locally. It is capped at the election timeout minus one tick.',
   ),
+  'raftstore.store-failure-timeout': duration(
+    '2s',
+    '200ms',
+    'A store or PD leader that sends no heartbeat for this long is considered failed, and is replaced. Not a TiKV key.',
+  ),
   'raftstore.raft-entry-max-size': size(
     '8MiB',
     { min: '1KiB', max: '64MiB' },

@@ -16,6 +16,19 @@ export function dependentDefaults(config: Config): Partial<Config> {
   return version !== 'auto' && config[enableTtlKey] === 'auto' ? { [enableTtlKey]: version === 2 } : {}
 }
 
+/** The timing of a PD member, with every `"auto"` resolved. */
+export function pdMemberTiming(config: Config) {
+  const { 'tick-interval': tick, 'election-interval': election, lease } = config
+  const minElectionMs = tick === 'auto' ? 0 : 5 * tick
+  const electionIntervalMs =
+    election === 'auto' ? Math.max(config['raftstore.store-failure-timeout'], minElectionMs) : election
+  return {
+    tickIntervalMs: tick === 'auto' ? electionIntervalMs / 8 : tick,
+    electionIntervalMs,
+    leaseMs: lease === 'auto' ? electionIntervalMs : 1000 * lease,
+  }
+}
+
 /** Checks keys whose values depend on each other. @param given the values before parsing @throws ConfigValueError */
 export function checkRelatedKeys(config: Config, given: ReadonlyMap<string, unknown> = new Map()): void {
   const [wrongScheme, tls] = config['security.cert-path'] === '' ? ['https://', 'off'] : ['http://', 'on']
@@ -26,9 +39,10 @@ export function checkRelatedKeys(config: Config, given: ReadonlyMap<string, unkn
 
   if (config['embedded-pd.peer-addr'] !== '' && config['embedded-pd.join'].length === 0)
     throw new ConfigValueError('embedded-pd.join', [], 'a list of members, because embedded-pd.peer-addr is set')
-  if (config['election-interval'] < 5 * config['tick-interval'] || config['election-interval'] > 3_600_000) {
-    const expected = `from five times tick-interval, ${formatDuration(5 * config['tick-interval'])}, to 1h`
-    throw new ConfigValueError('election-interval', formatDuration(config['election-interval']), expected)
+  const { tickIntervalMs, electionIntervalMs } = pdMemberTiming(config)
+  if (electionIntervalMs < 5 * tickIntervalMs || electionIntervalMs > 3_600_000) {
+    const expected = `from five times tick-interval, ${formatDuration(5 * tickIntervalMs)}, to 1h`
+    throw new ConfigValueError('election-interval', formatDuration(electionIntervalMs), expected)
   }
 
   if (config[softLimitKey] > config[hardLimitKey]) {
