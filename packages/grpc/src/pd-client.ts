@@ -87,6 +87,11 @@ export interface PdClientDeps {
   readonly keepRetrying?: (error: PdUnavailableError) => boolean
   /** Called once for each endpoint that is skipped because it belongs to another cluster. */
   readonly onClusterMismatch?: (error: PdClusterMismatchError) => void
+  /**
+   * Aborted when the owner begins to shut down. From then on, a call fails with PdUnavailableError instead of retrying if
+   * too few members accept connections to elect a leader.
+   */
+  readonly closing?: AbortSignal | undefined
 }
 
 export interface PdClientOptions {
@@ -462,7 +467,7 @@ export class PdClient implements PlacementDriver {
     return this.#withRetries(options, async () => {
       const leader = await this.#members.leader()
       try {
-        return await work(leader)
+        return await this.#members.whileLeader(leader, work(leader))
       } catch (error) {
         if (isTransient(error) || error instanceof PdClusterMismatchError) this.#members.invalidateLeader(leader)
         throw error

@@ -12,6 +12,8 @@ export interface AwaitPlacementDriverDeps {
   readonly random: Random
   readonly logger: Logger
   readonly telemetry?: Telemetry
+  /** Aborted when the node begins to shut down. Calls then no longer wait for a PD that has stopped. */
+  readonly closing?: AbortSignal
 }
 
 /**
@@ -66,6 +68,7 @@ export class PdConnection {
         clock,
         random,
         telemetry: deps.telemetry,
+        closing: deps.closing,
         keepRetrying: (error) => {
           const startup = this.#startup
           if (startup === undefined || startup.isCancelled()) return false

@@ -20,6 +20,8 @@ export class PdUnavailableError extends StrataError {
 export class NoPdLeaderError extends RpcStatusError {
   /** True if nothing listens at any of the addresses. */
   readonly isConnectionRefused: boolean
+  /** True if nothing listens at half or more of the addresses, so that no leader can be elected. */
+  readonly isQuorumDown: boolean
   /** @param errors the errors of the failed requests, at most one per address */
   constructor(addresses: readonly string[], errors: readonly Error[]) {
     const isRefused = errors.length === addresses.length && errors.every(isConnectionRefused)
@@ -33,6 +35,7 @@ export class NoPdLeaderError extends RpcStatusError {
       errors.length === addresses.length && errors.find((error) => error instanceof PdClusterMismatchError)
     super(rpcStatus.unavailable, message, { cause: mismatch || errors.at(-1) })
     this.isConnectionRefused = isRefused
+    this.isQuorumDown = 2 * errors.filter(isConnectionRefused).length >= addresses.length
   }
 }
 
@@ -64,6 +67,10 @@ export class PdRejectedError extends StrataError {
     super(message)
     this.type = type
   }
+}
+
+export function leaderChangedError(address: string): RpcStatusError {
+  return new RpcStatusError(rpcStatus.unavailable, `PD leader changed: ${address} is no longer the leader`)
 }
 
 export function pdCountError(itemName: string, count: number, maxCount: number): PdClientError {

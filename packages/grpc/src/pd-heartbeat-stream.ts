@@ -3,6 +3,7 @@ import {
   ClosedError,
   type Instant,
   type RegionHeartbeat,
+  type RegionId,
   type RegionOperator,
   type Rpc,
   type RpcCallStream,
@@ -40,10 +41,13 @@ export interface PdHeartbeatListener {
 /** Minimum time between `onReconnect` calls, and between attempts to find the PD leader after the stream is lost. */
 const minReconnectDelayMs = 250
 const maxReconnectDelayMs = 2000
+/** Delay between a heartbeat and the check of the leader that it was sent to. One check covers all earlier heartbeats. */
+const confirmDelayMs = 200
 
 /**
  * Sends region heartbeats over one stream. PD does not acknowledge them, so a heartbeat is complete once it is sent. A
- * heartbeat that is lost with its stream is superseded by the region's next one.
+ * frozen or partitioned leader loses heartbeats without closing the stream. Each is therefore kept until the leader has
+ * responded to a later request, and is sent again if another leader is found first.
  */
 export class PdHeartbeatStream {
   readonly #rpc: Rpc
@@ -52,6 +56,12 @@ export class PdHeartbeatStream {
   readonly #listener: PdHeartbeatListener | undefined
   readonly #unsubscribe: () => void
   #stream: OpenStream | undefined
+  /** The leader of the last stream, which may have ended. */
+  #lastLeader: PdLeader | undefined
+  /** The last heartbeat of each region, until the leader is confirmed. */
+  readonly #unconfirmed = new Map<RegionId, RegionHeartbeat>()
+  /** Set until the check that it starts has ended. */
+  #confirmTimer: Timer | undefined
   #reconnectTimer: Timer | undefined
   #reconnectDelayMs = minReconnectDelayMs
   #openedAt: Instant = 0
@@ -66,7 +76,11 @@ export class PdHeartbeatStream {
     this.#unsubscribe = members.onLeaderChange((leader) => {
       // Cancel the stream to the old leader. A partitioned or paused leader may keep it open for a long time, and
       // heartbeats sent on it would be silently lost.
-      if (this.#stream !== undefined && this.#stream.leader !== leader) this.#stream.call.cancel()
+      this.#stream?.call.cancel()
+      this.#stream = undefined
+      if (this.#unconfirmed.size === 0) return
+      const stream = this.#open(leader)
+      for (const heartbeat of this.#unconfirmed.values()) write(stream, heartbeat)
     })
   }
 
@@ -75,20 +89,29 @@ export class PdHeartbeatStream {
     const leader = await this.#members.leader()
     if (this.#isClosed) throw new ClosedError('PD client')
     const stream = this.#stream ?? this.#open(leader)
+    this.#unconfirmed.set(heartbeat.region.id, heartbeat)
+    this.#scheduleConfirmation()
     if (stream.backpressure !== undefined) await stream.backpressure
     if (this.#isClosed) throw new ClosedError('PD client')
-    if (!stream.call.write(toMessage(heartbeat, stream.leader))) {
-      stream.backpressure ??= new Promise((resolve) => {
-        stream.resolveDrained = resolve
-      })
-    }
+    write(stream, heartbeat)
   }
 
   close(): void {
     this.#isClosed = true
     this.#unsubscribe()
     this.#reconnectTimer?.cancel()
+    this.#confirmTimer?.cancel()
     this.#stream?.call.cancel()
+  }
+
+  #scheduleConfirmation(): void {
+    this.#confirmTimer ??= this.#clock.after(confirmDelayMs, async () => {
+      const sent = [...this.#unconfirmed]
+      if (await this.#members.confirmLeader(this.#lastLeader!).catch(() => false))
+        for (const [id, heartbeat] of sent) if (this.#unconfirmed.get(id) === heartbeat) this.#unconfirmed.delete(id)
+      this.#confirmTimer = undefined
+      if (this.#unconfirmed.size > 0 && !this.#isClosed) this.#scheduleConfirmation()
+    })
   }
 
   #open(leader: PdLeader): OpenStream {
@@ -112,6 +135,7 @@ export class PdHeartbeatStream {
       this.#scheduleReconnect()
     })
     this.#stream = stream
+    this.#lastLeader = leader
     this.#openedAt = this.#clock.now()
     return stream
   }
@@ -140,6 +164,13 @@ export class PdHeartbeatStream {
       else this.#scheduleReconnect()
     })
   }
+}
+
+function write(stream: OpenStream, heartbeat: RegionHeartbeat): void {
+  if (stream.call.write(toMessage(heartbeat, stream.leader))) return
+  stream.backpressure ??= new Promise((resolve) => {
+    stream.resolveDrained = resolve
+  })
 }
 
 function toMessage(heartbeat: RegionHeartbeat, leader: PdLeader): RegionHeartbeatRequest {

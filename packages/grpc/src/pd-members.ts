@@ -12,7 +12,13 @@ import { inBackground } from '@stratakv/core/internal'
 import { pdMethods } from '@stratakv/proto'
 import { type GetMembersResponse, type Member, RequestHeader } from '@stratakv/proto/pdpb'
 import { identifyCluster } from './pd-cluster-id.ts'
-import { NoPdLeaderError, PdClusterMismatchError, PdRejectedError, PdUnavailableError } from './pd-errors.ts'
+import {
+  leaderChangedError,
+  NoPdLeaderError,
+  PdClusterMismatchError,
+  PdRejectedError,
+  PdUnavailableError,
+} from './pd-errors.ts'
 
 /** A member of the PD cluster. */
 export interface PdMember {
@@ -41,6 +47,7 @@ export interface PdMembersDeps {
   readonly clock: Clock
   /** Called once for each endpoint that is skipped because it belongs to another cluster. */
   readonly onClusterMismatch?: (error: PdClusterMismatchError) => void
+  readonly closing?: AbortSignal | undefined
 }
 
 /** If a member has not responded within this time, the next one is queried concurrently. */
@@ -50,6 +57,8 @@ const hedgeDelayMs = 100
  * searches per second during an election.
  */
 const minSearchIntervalMs = 50
+/** A call without a response checks this often whether its leader was replaced. */
+const recheckIntervalMs = 250
 /**
  * Interval between refreshes of the member list. Refreshing only after a failure would be too late, because all known
  * members may have been replaced by then.
@@ -79,6 +88,7 @@ export class PdMembers {
   #lastResponder: string | undefined
   #pendingSearch: Promise<PdLeader> | undefined
   #lastFailedSearch: { readonly endedAt: Instant; readonly error: unknown } | undefined
+  #recheckedAt: Instant = Number.NEGATIVE_INFINITY
   #refreshTimer: Timer | undefined
   #isClosed = false
 
@@ -125,9 +135,52 @@ export class PdMembers {
 
   /** Checks whether an unresponsive `leader` is still the leader, and notifies the listeners if it has changed. */
   recheckLeader(leader: PdLeader): void {
-    if (this.#leader !== leader || this.#pendingSearch !== undefined) return
+    const now = this.#deps.clock.now()
+    if (this.#isClosed || this.#isReplaced(leader) || now - this.#recheckedAt < hedgeDelayMs) return
+    this.#recheckedAt = now
     // If the check fails, the caller keeps waiting for the current leader.
     this.#refresh(leader.address).catch(() => {})
+  }
+
+  /**
+   * Settles like `call`, a call to `leader`, unless another leader is found first.
+   * @throws RpcStatusError UNAVAILABLE in that case. The call may still take effect, as after a timeout
+   */
+  whileLeader<T>(leader: PdLeader, call: Promise<T>): Promise<T> {
+    const { clock } = this.#deps
+    return new Promise((resolve, reject) => {
+      const end = () => {
+        timer.cancel()
+        unsubscribe()
+      }
+      const failIfReplaced = () => {
+        if (!this.#isReplaced(leader)) return
+        end()
+        reject(leaderChangedError(leader.address))
+      }
+      const recheck = () => {
+        timer = clock.after(recheckIntervalMs, recheck)
+        failIfReplaced()
+        this.recheckLeader(leader)
+      }
+      let timer = clock.after(recheckIntervalMs, recheck)
+      const unsubscribe = this.onLeaderChange(failIfReplaced)
+      call.finally(end).then(resolve, reject)
+    })
+  }
+
+  /**
+   * Resolves to true if `leader` itself reports, after this call, that it is the leader. Resolves to false if another
+   * member leads, and the listeners are then notified. Costs one request while the leader responds promptly.
+   * @throws NoPdLeaderError, PdClusterMismatchError
+   */
+  async confirmLeader({ address }: PdLeader): Promise<boolean> {
+    while (this.#pendingSearch !== undefined) await this.#pendingSearch.catch(() => {})
+    return (await this.#refresh(address, address)).address === address
+  }
+
+  #isReplaced({ address }: PdLeader): boolean {
+    return this.#leader !== undefined && this.#leader.address !== address
   }
 
   async list(): Promise<readonly PdMember[]> {
@@ -157,9 +210,10 @@ export class PdMembers {
    * Searches for the leader, or joins the search that is in progress.
    * @param failedAddress address of a leader that is suspected to have failed. The search accepts this address as the
    * leader only if the member at that address reports itself as the leader
+   * @param firstAddress the member to query first, even if it is suspected
    */
-  #refresh(failedAddress = this.#failedLeaderAddress): Promise<PdLeader> {
-    this.#pendingSearch ??= this.#search(failedAddress)
+  #refresh(failedAddress = this.#failedLeaderAddress, firstAddress?: string): Promise<PdLeader> {
+    this.#pendingSearch ??= this.#search(failedAddress, firstAddress)
       .then(
         (leader) => {
           this.#lastFailedSearch = undefined
@@ -168,7 +222,8 @@ export class PdMembers {
         },
         (cause) => {
           const isRefused = cause instanceof NoPdLeaderError && cause.isConnectionRefused
-          const isFinal = isRefused && this.#failFast && this.#members.length === 0
+          const isHopeless = cause instanceof NoPdLeaderError && cause.isQuorumDown && this.#deps.closing?.aborted
+          const isFinal = isHopeless || (isRefused && this.#failFast && this.#members.length === 0)
           const error = isFinal ? new PdUnavailableError(this.#seeds, cause) : cause
           this.#lastFailedSearch = { endedAt: this.#deps.clock.now(), error }
           throw error
@@ -190,26 +245,45 @@ export class PdMembers {
     })
   }
 
-  /** Queries the members in order until one reports a leader. An unresponsive member does not block the search. */
-  async #search(failedAddress: string | undefined): Promise<PdLeader> {
+  /**
+   * Queries the members in order until one reports a leader. An unresponsive member does not block the search: while it
+   * is awaited, those that have reported no leader are queried again.
+   */
+  async #search(failedAddress: string | undefined, firstAddress: string | undefined): Promise<PdLeader> {
     if (this.#seeds.length > 1) this.#clusterId ??= await this.#resolveClusterId()
 
     return new Promise((resolve, reject) => {
+      const { clock } = this.#deps
       const queried = new Set<string>()
+      /** Counts only the first query of each member. */
       let inFlightCount = 0
       let mismatchCount = 0
       const errors: Error[] = []
       let isFinished = false
       let hedgeTimer: Timer | undefined
+      const repeatTimers = new Map<string, Timer>()
       const finish = (settle: () => void) => {
         isFinished = true
         hedgeTimer?.cancel()
+        for (const timer of repeatTimers.values()) timer.cancel()
         settle()
+      }
+      const query = (address: string) => this.#queryMember(address, failedAddress, () => isFinished)
+
+      const repeatLater = (address: string) => {
+        if (isFinished || this.#isClosed) return
+        const onResponse = (leader: PdLeader | undefined) =>
+          leader === undefined ? repeatLater(address) : finish(() => resolve(leader))
+        // A member that fails now is left to the next search.
+        const repeat = () => void query(address).then(onResponse, () => {})
+        repeatTimers.set(address, clock.after(minSearchIntervalMs, repeat))
       }
 
       const queryNext = () => {
         hedgeTimer?.cancel()
-        const address = this.#addressesByPriority(failedAddress).find((each) => !queried.has(each))
+        const address = [firstAddress, ...this.#addressesByPriority(failedAddress)].find(
+          (each) => each !== undefined && !queried.has(each),
+        )
         if (address === undefined) {
           if (inFlightCount === 0) finish(() => reject(new NoPdLeaderError([...queried], errors)))
           return
@@ -217,13 +291,14 @@ export class PdMembers {
 
         queried.add(address)
         inFlightCount++
-        hedgeTimer = this.#deps.clock.after(hedgeDelayMs, queryNext)
-        this.#queryMember(address, failedAddress, () => isFinished).then(
+        hedgeTimer = clock.after(hedgeDelayMs, queryNext)
+        query(address).then(
           (leader) => {
             inFlightCount--
             if (isFinished) return
-            if (leader === undefined) queryNext()
-            else finish(() => resolve(leader))
+            if (leader !== undefined) return finish(() => resolve(leader))
+            repeatLater(address)
+            queryNext()
           },
           (error) => {
             inFlightCount--

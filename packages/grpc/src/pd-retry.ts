@@ -56,7 +56,8 @@ export class RetryBudget {
     const backoffMs = Math.min(capMs, minWaitMs * 2 ** Math.max(0, this.#retryCount - 1))
     // Randomize the wait to between 50% and 100% of the backoff, so that a cluster's clients do not all retry at once.
     const waitMs = this.#retryCount === 0 ? 0 : backoffMs * (0.5 + randomFraction(this.#random) / 2)
-    this.#retryCount++
+    // The backoff does not grow during an election, because the first call to the new leader may come too early.
+    this.#retryCount = cause instanceof NoPdLeaderError ? Math.min(this.#retryCount + 1, 2) : this.#retryCount + 1
     if (this.#clock.now() + waitMs >= this.#deadline) {
       const error = new PdUnavailableError(endpoints, cause)
       if (!this.#keepRetrying(error)) throw error

@@ -17,7 +17,7 @@ import { inBackground, logicalCount, queueMicrotask } from '@stratakv/core/inter
 import { pdMethods } from '@stratakv/proto'
 import { RequestHeader, type TsoRequest, type TsoResponse } from '@stratakv/proto/pdpb'
 import { PdClientError } from './pd-client-error.ts'
-import { PdUnavailableError, pdCountError } from './pd-errors.ts'
+import { leaderChangedError, PdUnavailableError, pdCountError } from './pd-errors.ts'
 import type { PdLeader, PdMembers } from './pd-members.ts'
 import { callerAbortedError, isTransient, RetryBudget } from './pd-retry.ts'
 
@@ -104,7 +104,7 @@ export class TsoClient {
     this.#unsubscribe = deps.members.onLeaderChange((leader) => {
       // A partitioned or paused leader may keep its stream open for a long time.
       if (this.#stream !== undefined && this.#stream.leader !== leader)
-        this.#onFailure(leaderChangedError(this.#stream.leader))
+        this.#onFailure(leaderChangedError(this.#stream.leader.address))
     })
   }
 
@@ -305,10 +305,6 @@ export class TsoClient {
     }
     this.#waiting = this.#waiting.filter(({ isSettled }) => !isSettled)
   }
-}
-
-function leaderChangedError({ address }: PdLeader): RpcStatusError {
-  return new RpcStatusError(rpcStatus.unavailable, `PD leader changed: ${address} is no longer the leader`)
 }
 
 const transientStatuses: ReadonlySet<number> = new Set([

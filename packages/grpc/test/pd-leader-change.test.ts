@@ -1,5 +1,6 @@
-import type { PdClient } from '@stratakv/grpc/pd-client'
-import { flushPromises } from '@stratakv/testkit'
+import { type Rpc, RpcStatusError, rpcStatus } from '@stratakv/core'
+import { PdClient, PdUnavailableError } from '@stratakv/grpc/pd-client'
+import { flushPromises, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { addresses, type ScriptedPds, scriptedPds } from './scripted-pd.ts'
 
@@ -15,6 +16,25 @@ function killLeader(pds: ScriptedPds): void {
 function electSecond(pds: ScriptedPds): void {
   pds.leader = second
   pds.views.set(second, second)
+}
+
+const peer = { id: 3, storeId: 1, role: 'voter' as const }
+const report = {
+  region: {
+    id: 2,
+    startKey: new Uint8Array(),
+    endKey: new Uint8Array(),
+    epoch: { confVer: 1, version: 1 },
+    peers: [peer],
+  },
+  leader: peer,
+  term: 5,
+  bytesWritten: 0,
+  keysWritten: 0,
+  bytesRead: 0,
+  keysRead: 0,
+  approximateSizeBytes: 0,
+  approximateKeyCount: 0,
 }
 
 const timeAt = (pds: ScriptedPds, call: Promise<unknown>) => call.then(() => pds.clock.now())
@@ -66,27 +86,72 @@ describe('PD client during a leader change', () => {
     pd.close()
   })
 
+  it.each([
+    ['a call', (pd: PdClient) => pd.allocateIds(1)],
+    ['a timestamp', (pd: PdClient) => pd.timestamps(1)],
+  ])('%s leaves a frozen leader within 100 ms of the election', async (_what, request) => {
+    const pds = scriptedPds()
+    const pd = pds.client()
+    await request(pd)
+    pds.frozen.add(first)
+    const respondedAt = timeAt(pds, request(pd))
+    await pds.clock.advance(2000)
+    const electedAt = pds.clock.now()
+    electSecond(pds)
+    expect((await pds.clock.settle(respondedAt, 5000)) - electedAt).toBeLessThanOrEqual(100)
+    pd.close()
+  })
+
+  it('a call that reaches the new leader before it serves is retried within 100 ms', async () => {
+    const pds = scriptedPds()
+    const pd = pds.client()
+    await pd.clusterId()
+    killLeader(pds)
+    const respondedAt = timeAt(pds, pd.allocateIds(1))
+    await pds.clock.advance(2000)
+    pds.views.set(third, second)
+    await pds.clock.advance(100)
+    const electedAt = pds.clock.now()
+    electSecond(pds)
+    expect((await pds.clock.settle(respondedAt, 5000)) - electedAt).toBeLessThanOrEqual(100)
+    pd.close()
+  })
+
+  it('only the region heartbeats that a frozen leader has lost are sent again, within 100 ms of the election', async () => {
+    const pds = scriptedPds()
+    const pd = pds.client()
+    await pd.regionHeartbeat({ ...report, region: { ...report.region, id: 9 } })
+    await pds.clock.advance(1000)
+    pds.frozen.add(first)
+    await pd.regionHeartbeat(report)
+    await pds.clock.advance(2000)
+    electSecond(pds)
+    await pds.clock.advance(100)
+    expect(pds.reports).toEqual([first, first, second])
+    pd.close()
+  })
+
+  it('a node that shuts down waits for an election, but not for a PD without a quorum', async () => {
+    const pds = scriptedPds()
+    const stopped = new Set<string>([first])
+    const refused = new RpcStatusError(rpcStatus.unavailable, 'refused', { cause: { code: 'ECONNREFUSED' } })
+    const unary: Rpc['unary'] = (address, ...rest) =>
+      stopped.has(address) ? Promise.reject(refused) : pds.rpc.unary(address, ...rest)
+    const deps = { rpc: { unary } as Rpc, clock: pds.clock, random: seededRandom(1), closing: AbortSignal.abort() }
+    const pd = new PdClient(deps, { endpoints: addresses })
+    let error: unknown
+    pd.allocateIds(1).catch((thrown) => (error = thrown))
+    await pds.clock.advance(2000)
+    expect(error).toBeUndefined()
+    stopped.add(second)
+    await pds.clock.advance(200)
+    expect(error).toBeInstanceOf(PdUnavailableError)
+    pd.close()
+  })
+
   it('a store resends its region heartbeats to the new PD leader immediately after a leader change', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
-    const peer = { id: 3, storeId: 1, role: 'voter' as const }
-    const report = {
-      region: {
-        id: 2,
-        startKey: new Uint8Array(),
-        endKey: new Uint8Array(),
-        epoch: { confVer: 1, version: 1 },
-        peers: [peer],
-      },
-      leader: peer,
-      term: 5,
-      bytesWritten: 0,
-      keysWritten: 0,
-      bytesRead: 0,
-      keysRead: 0,
-      approximateSizeBytes: 0,
-      approximateKeyCount: 0,
-    }
     let renewedCount = 0
     const heartbeats = pd.openRegionHeartbeats(
       1,

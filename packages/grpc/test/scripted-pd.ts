@@ -32,6 +32,10 @@ export interface ScriptedPds {
   leader: string
   /** The leader that a member reports, if not `leader`. `undefined` means that it knows none. */
   readonly views: Map<string, string | undefined>
+  /** Members that accept calls and never respond. */
+  readonly frozen: Set<string>
+  /** The member address of each region heartbeat that was received. */
+  readonly reports: string[]
   /** Number of GetMembers calls. */
   memberCalls: number
   /** The member address of each region heartbeat stream that was opened. */
@@ -71,6 +75,7 @@ export function scriptedPds(): ScriptedPds {
   const methods = (address: string): MethodBinding[] => [
     unary(pdMethods.getMembers, () => {
       pds.memberCalls++
+      if (pds.frozen.has(address)) return new Promise<never>(() => {})
       const leader = pds.views.has(address) ? pds.views.get(address) : pds.leader
       return GetMembersResponse.create({
         header: header(),
@@ -78,8 +83,9 @@ export function scriptedPds(): ScriptedPds {
         leader: leader === undefined ? undefined : member(leader),
       })
     }),
-    streaming(pdMethods.regionHeartbeat, () => {
+    streaming(pdMethods.regionHeartbeat, (stream) => {
       pds.reportStreams.push(address)
+      stream.onMessage(() => pds.reports.push(address))
     }),
     unary(pdMethods.getAllStores, () => GetAllStoresResponse.create({ header: header() })),
     unary(pdMethods.getStore, () =>
@@ -91,6 +97,7 @@ export function scriptedPds(): ScriptedPds {
       }),
     ),
     unary(pdMethods.allocID, ({ count }) => {
+      if (pds.frozen.has(address)) return new Promise<never>(() => {})
       requireLeader(address)
       pds.idCalls++
       const given = pds.allocatesSingleIds ? 1 : Math.max(1, count)
@@ -99,6 +106,7 @@ export function scriptedPds(): ScriptedPds {
     }),
     streaming(pdMethods.tso, (stream) => {
       stream.onMessage((request) => {
+        if (pds.frozen.has(address)) return
         if (address !== pds.leader) {
           stream.fail(new RpcStatusError(rpcStatus.unavailable, 'not leader'))
           return
@@ -120,6 +128,8 @@ export function scriptedPds(): ScriptedPds {
     clusterId: 7n,
     leader: addresses[0],
     views: new Map(),
+    frozen: new Set(),
+    reports: [],
     memberCalls: 0,
     reportStreams: [],
     tsoRequests: [],

@@ -30,6 +30,7 @@ import {
 import { ConfigError } from '../config/config-error.ts'
 import { memberEndpoints } from '../config/join-list.ts'
 import { pdConfigOverrides } from '../config/raft-options.ts'
+import { pdMemberTiming } from '../config/related-keys.ts'
 import { checkMemberAddress } from '../config/remote-cluster.ts'
 import { clientTlsOptions, isTlsEnabled } from '../config/security.ts'
 import { StartCount } from '../data-directory/start-count.ts'
@@ -98,7 +99,7 @@ export function remotePd(
   return {
     async connect() {
       const clusterId = await awaitPlacementDriver(deps, endpoints, signal, await expectedClusterId(signal))
-      connection = new PdConnection(deps, { endpoints, clusterId })
+      connection = new PdConnection({ ...deps, closing: runtime.closing }, { endpoints, clusterId })
       runtime.pd.records = connection.client.records
       return connection.client
     },
@@ -173,9 +174,7 @@ async function openMember(
     ...options,
     join,
     ...(peerAddress && { peerAddress }),
-    tickIntervalMs: config['tick-interval'],
-    electionIntervalMs: config['election-interval'],
-    leaseMs: 1000 * config.lease,
+    ...pdMemberTiming(config),
   }
   if (runtime.parts.rpc === undefined) await checkMemberAddress(config)
   // Rejects a newer format before the log is opened, which writes to it.
@@ -188,9 +187,13 @@ async function openMember(
   const member = stack.use(
     await PlacementDriverMember.open({ ...deps, rpc, logEngine, checkReplacement }, memberOptions),
   )
+  runtime.closing.addEventListener('abort', () => member.beginShutdown())
   stack.use(new PdMemberLogger({ member, clock: deps.clock, logger }))
   // The port authenticates requests before this member has joined, so it reads the token through a client of its own.
-  const connection = new PdConnection({ ...runtime.context, rpc }, { endpoints, clusterId: member.clusterId })
+  const connection = new PdConnection(
+    { ...runtime.context, rpc, closing: runtime.closing },
+    { endpoints, clusterId: member.clusterId },
+  )
   runtime.pd.records = stack.use(connection.client).records
   runtime.pd.leader = () => member.current
   const forward = createLeaderForwarder({ name: member.self.name, ...clientTlsOptions(config) })
@@ -214,7 +217,7 @@ async function openMember(
     counted: {
       count,
       records: connection.client.records,
-      tickMs: config['tick-interval'],
+      tickMs: memberOptions.tickIntervalMs,
       hasFailed: () => hasFailed,
       hasJoined: () => member.leader !== undefined,
     },
