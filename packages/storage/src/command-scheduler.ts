@@ -132,6 +132,8 @@ interface Task<R> {
   hasSubmittedWrite: boolean
   /** True if the caller already has a response (usually "outcome unknown") while the Kv write is still in flight. */
   hasResponded: boolean
+  /** True if the caller was told at its deadline that nothing more is written. */
+  isExpired: boolean
   done: boolean
 }
 
@@ -326,6 +328,7 @@ export class CommandScheduler {
         lockRemoval: undefined,
         hasSubmittedWrite: false,
         hasResponded: false,
+        isExpired: false,
         done: false,
       }
       this.#runStep(task, () => this.#acquireLatches(task))
@@ -722,13 +725,16 @@ export class CommandScheduler {
     const { deadline, signal } = task.options
     if (this.#closed) this.#fail(task, new ClosedError('scheduler'))
     else if (signal?.aborted) this.#fail(task, commandCancelledError(task.job.name))
-    else if (deadline !== undefined && this.#deps.clock.now() >= deadline) {
+    else if (task.isExpired || (deadline !== undefined && this.#deps.clock.now() >= deadline)) {
       this.#fail(task, new ServerIsBusyError('deadline is exceeded'))
     } else return false
     return true
   }
 
-  /** Continues with one of two methods when `pending` settles, and adds the time until then to `task.waits[stage]`. */
+  /**
+   * Continues with one of two methods when `pending` settles, and adds the time until then to `task.waits[stage]`. If the
+   * deadline passes first, the caller gets its error then, and the task fails before it can write.
+   */
   #awaitStep<R, T>(
     task: Task<R>,
     stage: keyof WriteWaitTimes,
@@ -737,8 +743,16 @@ export class CommandScheduler {
     onError: (task: Task<R>, error: unknown) => void,
   ): void {
     const startedAt = this.#deps.clock.now()
+    const { deadline } = task.options
+    const expire = () => {
+      task.isExpired = true
+      task.reject(new ServerIsBusyError('deadline is exceeded'))
+      this.#markResponded(task)
+    }
+    const timer = deadline === undefined ? undefined : this.#deadlines.at(deadline, expire)
     const resume = <V>(next: (task: Task<R>, value: V) => void, value: V) =>
       this.#runStep(task, () => {
+        timer?.cancel()
         task.waits[stage] += this.#deps.clock.now() - startedAt
         next.call(this, task, value)
       })

@@ -56,6 +56,7 @@ export {
   type KeyGuard,
   type LockCheck,
 } from './concurrency-manager.ts'
+export { Deadlines } from './deadlines.ts'
 export { deletedRangeFinder } from './deleted-range-finder.ts'
 export {
   invalidKeyRangesError,

@@ -87,7 +87,7 @@ export class RangeDeletes {
     const options = executeOptions(context, clock)
     const destroy = (onLateOutcome?: () => void) => scheduler.execute(command, { ...options, onLateOutcome })
     if (notifyOnly) return destroy()
-    const checkRegion = async () => readSnapshot(this.#deps, { kv }, () => {})
+    const checkRegion = async () => readSnapshot(this.#deps, { ...context, kv }, () => {})
     await this.#guard({ command: 'delete_range', start: startKey, end: endKey, checkRegion, destroy })
   }
 

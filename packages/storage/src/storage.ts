@@ -35,7 +35,7 @@ import {
 } from './commands/pessimistic-lock.ts'
 import { type ConcurrencyManager, createConcurrencyManager } from './concurrency-manager.ts'
 import { retryLaterError } from './errors.ts'
-import { executeOptions } from './execution-limits.ts'
+import { deadlineOf, executeOptions } from './execution-limits.ts'
 import { resolveExpiredLocks } from './expired-locks.ts'
 import { MaxTsSync } from './max-ts-sync.ts'
 import { withSnapshotMetrics } from './raft-metrics.ts'
@@ -347,7 +347,7 @@ export class Storage {
     const context = Object.assign({ keysToCheck: request.keys.map(({ key }) => key) }, request.context)
     const deadline = clock.now() + maxWaitMs(request, options)
     for (let attempt = request; ; ) {
-      const result = await this.execute(pessimisticLockCommand(attempt, options), context)
+      const result = await this.execute(pessimisticLockCommand(attempt, options, deadlineOf(context, clock)), context)
       if (result.type === 'locked') return result.results
       const waitResult = await result.wait
       if (waitResult.type !== 'released' || !request.allowsConflict)

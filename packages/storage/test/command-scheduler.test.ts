@@ -364,9 +364,23 @@ describe('a deadline', () => {
     const running = scheduler.execute(slow, { deadline: clock.now() + 30 })
     const rejected = expect(running).rejects.toMatchObject(exceeded)
     await clock.advance(30)
-    gate.resolve()
     await rejected
+    gate.resolve()
+    await scheduler.awaitInFlight()
     expect(decided).toBe(false)
+    await expectNothingHeld('k')
+  })
+
+  it('fails a command that waits for the engine, which then writes nothing', async () => {
+    const gate = deferred<void>()
+    const changes = [{ type: 'put', cf: 'default', key: bytes('k'), value: bytes('v') }] as const
+    const slow = command('k', () => gate.promise.then(() => ({ changes, response: 1 })))
+    const rejected = expect(scheduler.execute(slow, { deadline: clock.now() + 30 })).rejects.toMatchObject(exceeded)
+    await clock.advance(30)
+    await rejected
+    gate.resolve()
+    await scheduler.awaitInFlight()
+    expect(kv.written).toEqual([])
     await expectNothingHeld('k')
   })
 

@@ -5,6 +5,7 @@ import {
   type Modify,
   maxTimestamp,
   noMemoryLocks,
+  sleep,
   type Timestamp,
 } from '@stratakv/core'
 import {
@@ -424,4 +425,17 @@ it.each([
   const error = await lock(now, names, { waitTimeoutMs: -1 }).catch((error) => error)
   expect(error.expiredLocks).toHaveLength(reportedCount)
   expect(await locked()).toHaveLength(remainingCount)
+})
+
+it('acquires no in-memory lock after the deadline, when the engine responds at last', async () => {
+  const open = kv.snapshot.bind(kv)
+  kv.snapshot = async (kvContext) => {
+    const snapshot = await open(kvContext)
+    return { ...snapshot, get: (...args) => sleep(clock, 1000).then(() => snapshot.get(...args)) }
+  }
+  Object.assign(pessimisticLocks, { pipelined: true, inMemory: true })
+  const locking = lock(10n, 'a', { context: { ...context, maxExecutionDurationMs: 500 } })
+  await expect(clock.settle(locking, 500)).rejects.toHaveProperty('reason', 'deadline is exceeded')
+  await clock.settle(storage.awaitWritesInFlight(), 10_000)
+  await clock.settle(lock(20n, 'a', { waitTimeoutMs: -1 }), 10_000)
 })

@@ -27,6 +27,7 @@ import {
   withErrorResponses,
 } from './optional-commands.ts'
 import { createRawCommands } from './raw-commands.ts'
+import { readDeadlines } from './read-deadline.ts'
 import { type ReadIndex, readIndexCommand } from './read-index.ts'
 import { withRejections } from './rejections.ts'
 import { checkClusterId } from './request-context.ts'
@@ -130,8 +131,9 @@ export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions):
     empty: { run: ({ testId }: { testId: number }) => BatchCommandsEmptyResponse.create({ testId }) },
   }
   const unaryMethods: MethodBinding[] = []
+  const withReadDeadline = readDeadlines(clock)
   const serve = (name: CommandName, command: unknown) => {
-    const handlers = createHandlers(name, command as AnyCommand)
+    const handlers = createHandlers(name, withReadDeadline(name, command as AnyCommand))
     batched[batchedName(name)] = { run: handlers.batch }
     return unary(
       handlers.method,

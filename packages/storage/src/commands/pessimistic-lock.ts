@@ -1,10 +1,12 @@
 import {
   emptyBytes,
   equalBytes,
+  type Instant,
   type LockWaitResult,
   type MemoryLockEntry,
   type MemoryLocks,
   MiB,
+  ServerIsBusyError,
   type Steps,
   type Timestamp,
   wait,
@@ -110,10 +112,12 @@ export type PessimisticLockResult =
 /**
  * Implements KvPessimisticLock. Throws KeyIsLockedError if the client does not want to wait, MvccWriteConflictError,
  * PessimisticLockRolledBackError, AlreadyExistError, LockTypeNotMatchError, MvccKeyTooLargeError, InvalidTxnRequestError.
+ * @param deadline no later than the deadline that the command is executed with
  */
 export function pessimisticLockCommand(
   request: PessimisticLockRequest,
   options: PessimisticLockOptions,
+  deadline?: Instant,
 ): WriteCommand<PessimisticLockResult> {
   const keys = encodeKeys(request.keys.map(({ key }) => key))
   return txnCommand<PessimisticLockResult>({
@@ -124,7 +128,8 @@ export function pessimisticLockCommand(
     keys,
     highestStoredTs: maxTimestampOf(maxTimestampOf(request.startTs, request.forUpdateTs), request.minCommitTs ?? 0n),
     extraWriteBytes: keys.length * request.primary.length,
-    processWrite: (reader, env, memoryLocks) => lockKeys(reader, env, memoryLocks, { request, options, keys }),
+    processWrite: (reader, env, memoryLocks) =>
+      lockKeys(reader, env, memoryLocks, { request, options, keys, deadline }),
   })
 }
 
@@ -136,7 +141,13 @@ function* lockKeys(
     request,
     options,
     keys,
-  }: { request: PessimisticLockRequest; options: PessimisticLockOptions; keys: readonly Uint8Array[] },
+    deadline,
+  }: {
+    request: PessimisticLockRequest
+    options: PessimisticLockOptions
+    keys: readonly Uint8Array[]
+    deadline: Instant | undefined
+  },
 ): Steps<WriteResult<PessimisticLockResult>> {
   checkRequest(request, keys, env)
 
@@ -148,6 +159,9 @@ function* lockKeys(
     const expired = yield* findExpiredLocks(reader, request, keys, error.lockInfo, env)
     return finalResult([], beginWait(request, options, new KeysAreLockedError(error.lockInfo, expired), env))
   }
+
+  // No in-memory lock may be acquired after the deadline, because the scheduler has then reported that nothing is written.
+  if (deadline !== undefined && env.clock.now() >= deadline) throw new ServerIsBusyError('deadline is exceeded')
 
   const { locks, results } = batch
   if (env.waiterManager.isIdle !== true)
