@@ -1,4 +1,4 @@
-import type { Clock, Instant, Peer, Timer } from '@stratakv/core'
+import type { Clock, Instant, Peer, Term, Timer } from '@stratakv/core'
 import { formsQuorum } from '@stratakv/core/internal'
 import type { FailureDetector } from '../health/failure-detector.ts'
 import type { PeerMessage } from '../peer-message.ts'
@@ -21,26 +21,27 @@ export interface FailoverDeps {
   readonly runGuarded: (run: () => void) => void
 }
 
-export interface FailoverOptions {
-  readonly failureTimeoutMs: number
-  readonly electionTimeoutMs: number
-}
-
 interface Election {
   readonly queuedAt: Instant
   readonly isPreferred: boolean
   isUrgent: boolean
+  /** The replica's term when it was queued. */
+  readonly term: Term
   attemptCount: number
   attemptedAt: Instant
+  /** When the replica last granted another one's pre-vote. */
+  yieldedAt: Instant
 }
 
 const pollIntervalMs = 10
 const maxCampaignsInFlight = 64
+/** After this many campaigns, a replica is left to Raft's timers. */
+const maxAttempts = 16
 
 /** Elects new leaders for the regions of a store that has failed or restarted. */
 export class Failover {
   readonly #deps: FailoverDeps
-  readonly #options: FailoverOptions
+  readonly #timeoutMs: number
   /** In the order of their turns. */
   #queue = new Map<Replica, Election>()
   readonly #urgent = new Set<Replica>()
@@ -48,9 +49,9 @@ export class Failover {
   #timer: Timer | undefined
   #isClosed = false
 
-  constructor(deps: FailoverDeps, options: FailoverOptions) {
+  constructor(deps: FailoverDeps, failureTimeoutMs: number) {
     this.#deps = deps
-    this.#options = options
+    this.#timeoutMs = failureTimeoutMs
   }
 
   /** Must be called when the detector's verdicts have changed. */
@@ -76,7 +77,7 @@ export class Failover {
 
   /** Must be called before the replica gets a message. Returns false if the message must be dropped. */
   admit(replica: Replica, { from, message, extra }: PeerMessage): boolean {
-    const { detector } = this.#deps
+    const { detector, clock } = this.#deps
     const { type, term, logTerm, index } = message
     // A leader that is deaf or stalled still sends these. Each would extend the hold, and so keep it in place.
     if (extra === undefined && (type === 'append' || type === 'heartbeat'))
@@ -92,8 +93,11 @@ export class Failover {
       this.add(replica)
     }
 
+    const election = type === 'pre-vote' ? this.#queue.get(replica) : undefined
+    if (election === undefined) return true
     // A candidate with a shorter log cannot win, so this replica must not wait for it.
-    if (type === 'pre-vote' && this.#queue.has(replica) && !node.isUpToDate(index, logTerm)) this.onRequest(replica)
+    if (!node.isUpToDate(index, logTerm)) this.onRequest(replica)
+    else if (node.role !== 'pre-candidate' && replica.voteHold.allowsVote) election.yieldedAt = clock.now()
     return true
   }
 
@@ -141,31 +145,36 @@ export class Failover {
 
   /** Campaigns if it is the replica's turn, or removes it from the queue. Returns true if its campaign is in flight. */
   #advance(replica: Replica, now: Instant): boolean {
-    const { failureTimeoutMs, electionTimeoutMs } = this.#options
     const election = this.#queue.get(replica)
-    // A pre-vote that arrives during a hold is ignored, so the first retry comes early.
-    const backoffMs = (failureTimeoutMs / 32) * 2 ** (election?.attemptCount ?? 0)
-    if (election === undefined || backoffMs > electionTimeoutMs || !this.#needsElection(replica)) {
+    if (election === undefined || election.attemptCount >= maxAttempts || !this.#needsElection(replica)) {
       this.#queue.delete(replica)
       this.#urgent.delete(replica)
       return false
     }
 
-    const headStartMs = election.isPreferred || election.isUrgent ? 0 : failureTimeoutMs / 4
-    const dueAt = Math.max(
-      Math.max(election.queuedAt, replica.voteHold.campaignAt) + headStartMs,
-      election.attemptedAt + backoffMs,
-      // A new term means that votes are being cast, which takes two synced writes. Another campaign would void them.
-      replica.termStartedAt + Math.max(backoffMs, failureTimeoutMs / 2),
-    )
-    if (now >= dueAt) {
+    if (now >= this.#dueAt(replica, election)) {
       election.attemptCount++
       election.attemptedAt = now
       replica.forgetLeader()
       replica.campaign('failover')
     }
-    // A campaign that is slow to win must not hold up the other regions.
-    return election.attemptCount === 1 && now - election.attemptedAt < failureTimeoutMs / 2
+    // A campaign that has to be repeated must not hold up the other regions.
+    return election.attemptCount === 1 && now - election.attemptedAt < this.#timeoutMs / 2
+  }
+
+  /** The earliest time of the replica's next campaign. */
+  #dueAt({ voteHold, term, termStartedAt }: Replica, election: Election): Instant {
+    const timeoutMs = this.#timeoutMs
+    const headStartMs = election.isPreferred || election.isUrgent ? 0 : timeoutMs / 4
+    return Math.max(
+      Math.max(election.queuedAt, voteHold.campaignAt) + headStartMs,
+      // A pre-vote that arrives during a hold is ignored, so the first retry comes early.
+      election.attemptedAt + Math.min(timeoutMs / 2, (timeoutMs / 32) * 2 ** election.attemptCount),
+      // A replica that has granted a pre-vote waits for the vote request. If both campaigned, they could split the vote.
+      election.yieldedAt + timeoutMs / 4,
+      // A new term gets time for its votes, which take two synced writes. That time doubles with each term that fails.
+      termStartedAt + (timeoutMs / 2) * 2 ** Math.max(0, term - election.term - 1),
+    )
   }
 
   #needsElection({ stopped, hasData, isLeader, meta, leader, region }: Replica): boolean {
@@ -181,8 +190,10 @@ export class Failover {
       queuedAt: this.#deps.clock.now(),
       isPreferred: this.#preferredVoter(replica)?.id === replica.meta.id,
       isUrgent: false,
+      term: replica.term,
       attemptCount: 0,
       attemptedAt: Number.NEGATIVE_INFINITY,
+      yieldedAt: Number.NEGATIVE_INFINITY,
     }
   }
 

@@ -207,7 +207,10 @@ export class RaftStore {
     const leases = new LeasePolicy(clock, { ...options, electionTimeoutMs })
     const detector = new FailureDetector(options.storeId)
     this.#detector = detector
-    const failover = new Failover({ clock, replicas, detector, runGuarded: (run) => this.#runGuarded(run) }, timeouts)
+    const failover = new Failover(
+      { clock, replicas, detector, runGuarded: (run) => this.#runGuarded(run) },
+      options.failureTimeoutMs,
+    )
     this.#failover = failover
     this.#liveness = new LivenessMonitor(
       {

@@ -141,6 +141,20 @@ describe('the regions of a store get new leaders', () => {
     }
   })
 
+  it('in one term, although clients ask both voters and the network reorders messages', async () => {
+    await start(100)
+    const before = terms()
+    cluster.network.latencyMs = 30
+    isolate(1)
+    while (movedCount() < 100) {
+      for (const regionId of regionIds)
+        for (const id of [2, 3])
+          if (!replicaOn(id, regionId).isLeader) expect(() => on(id).kv.snapshot({ regionId })).toThrow()
+      await run(50)
+    }
+    expect(terms()).toEqual(before.map((term) => term + 1))
+  })
+
   it('first where a client asks', async () => {
     await start(600)
     cluster.network.latencyMs = 20
