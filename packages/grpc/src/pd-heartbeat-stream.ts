@@ -42,7 +42,7 @@ export interface PdHeartbeatListener {
 const minReconnectDelayMs = 250
 const maxReconnectDelayMs = 2000
 /** Delay between a heartbeat and the check of the leader that it was sent to. One check covers all earlier heartbeats. */
-const confirmDelayMs = 200
+const confirmDelayMs = 1000
 
 /**
  * Sends region heartbeats over one stream. PD does not acknowledge them, so a heartbeat is complete once it is sent. A

@@ -29,7 +29,7 @@ export function startElection(core: RaftCore, campaign: CampaignType): void {
     core.logAt('warn', () => `${core.name} is unpromotable and can not campaign`)
     return
   }
-  if (campaign !== 'transfer' && !core.voteHold.allowsCampaign) {
+  if (campaign !== 'transfer' && !core.mayCampaign) {
     core.info(() => `${core.name} cannot campaign at term ${core.term} since a lease may not have ended`)
     return
   }

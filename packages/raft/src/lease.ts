@@ -9,6 +9,7 @@ export interface ClockReading {
   readonly unixMs: number
 }
 
+const noLimits = [] as const
 const never: ClockReading = { at: Number.NEGATIVE_INFINITY, unixMs: Number.NEGATIVE_INFINITY }
 
 /**
@@ -24,8 +25,8 @@ export class Lease {
   #start = never
   #term: Term = 0
   #revokedTerm: Term = 0
-  /** A lease that starts at or before `at` lasts only for `durationMs`. */
-  #limit = { at: Number.NEGATIVE_INFINITY, durationMs: 0 }
+  /** A lease that starts at or before `at` lasts only for `durationMs`. Usually empty. */
+  #limits: readonly { readonly at: Instant; readonly durationMs: number }[] = noLimits
 
   /** @throws InvalidArgumentError */
   constructor(durationMs: number) {
@@ -49,11 +50,9 @@ export class Lease {
    */
   limit(durationMs: number, now: Instant): void {
     if (durationMs >= this.#durationMs) return
-    const isEarlierLimitInUse = now - this.#limit.at < this.#durationMs
-    this.#limit = {
-      at: now,
-      durationMs: isEarlierLimitInUse ? Math.min(durationMs, this.#limit.durationMs) : durationMs,
-    }
+    // An earlier limit still matters only if it is stricter, and a lease from before it could be valid.
+    const stricter = this.#limits.filter((limit) => limit.durationMs < durationMs && now - limit.at < this.#durationMs)
+    this.#limits = [...stricter, { at: now, durationMs }]
   }
 
   /**
@@ -80,6 +79,9 @@ export class Lease {
   }
 
   get #currentDurationMs(): number {
-    return this.#start.at <= this.#limit.at ? this.#limit.durationMs : this.#durationMs
+    let durationMs = this.#durationMs
+    for (const limit of this.#limits)
+      if (this.#start.at <= limit.at) durationMs = Math.min(durationMs, limit.durationMs)
+    return durationMs
   }
 }

@@ -128,6 +128,12 @@ export class RaftCore {
     )
   }
 
+  /** True if no lease keeps this node from campaigning. The only voter cannot have backed another node's. */
+  get mayCampaign(): boolean {
+    const { incoming, outgoing } = this.voters
+    return this.voteHold.allowsCampaign || (incoming.size === 1 && incoming.has(this.id) && outgoing.size === 0)
+  }
+
   // Messages.
 
   /**

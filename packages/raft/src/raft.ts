@@ -49,7 +49,7 @@ export class Raft {
     const { core } = this
     core.electionElapsed++
     if (core.role !== 'leader') {
-      if (core.electionElapsed < core.electionTimeout || !core.isPromotable || !core.voteHold.allowsCampaign) {
+      if (core.electionElapsed < core.electionTimeout || !core.isPromotable || !core.mayCampaign) {
         if (core.role === 'pre-candidate') resendPreVote(core)
         return
       }

@@ -3,7 +3,7 @@ import { checkArgument, is } from '@stratakv/core/internal'
 
 /**
  * The time until which a node neither votes nor campaigns, because it has backed a leader's {@link Lease}. Nothing
- * shortens it. It does not apply to a leader transfer, for which the leader gives up its lease.
+ * shortens it. It does not apply to a leader transfer, for which the leader gives up its lease, nor to a sole voter's campaign.
  *
  * Pass it to the node as `RaftDeps.voteHold`. Extend it before the node steps a message from a leader, and at a restart
  * by the longest lease that the node may have backed before. Elections may then start at any time: see `forgetLeader`.

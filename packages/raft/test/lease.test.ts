@@ -33,7 +33,8 @@ describe('a lease', () => {
     expect(lease.isValid(term, at(100))).toBe(false)
 
     lease.renew(term, at(15))
-    expect(lease.isValid(term, at(600))).toBe(false)
+    expect(lease.isValid(term, at(514))).toBe(true)
+    expect(lease.isValid(term, at(515))).toBe(false)
   })
 
   it('has its whole duration again when it starts after the last such response', () => {

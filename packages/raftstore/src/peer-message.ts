@@ -78,6 +78,8 @@ export interface LivenessReport {
   readonly from: StoreId
   readonly to: StoreId
   readonly state: StoreState
+  /** The sender's failure timeout, on which the interval between its reports depends. */
+  readonly timeoutMs: number
   /** The stores from which the sender has received nothing for its failure timeout. */
   readonly silentStoreIds: readonly StoreId[]
 }

@@ -4,6 +4,7 @@ import { FailureDetector, ticksPerTimeout } from '../src/health/failure-detector
 import type { LivenessReport } from '../src/index.ts'
 import { wholeRegion } from './store-fixture.ts'
 
+const timeoutMs = 2000
 const storeIds = new Set([1, 2, 3])
 const region = wholeRegion([...storeIds].map((storeId): Peer => ({ id: 100 + storeId, storeId, role: 'voter' })))
 
@@ -11,7 +12,7 @@ const region = wholeRegion([...storeIds].map((storeId): Peer => ({ id: 100 + sto
 let detector: FailureDetector
 
 function receive(from: StoreId, fields: Partial<LivenessReport> = {}): void {
-  detector.onReport({ from, to: 1, state: 'normal', silentStoreIds: [], ...fields })
+  detector.onReport({ from, to: 1, state: 'normal', timeoutMs, silentStoreIds: [], ...fields })
 }
 
 /** Lets ticks pass, after each of which store 2 reports. */
@@ -23,7 +24,7 @@ function tick(count: number, ofStore2: Partial<LivenessReport> = {}): void {
 }
 
 beforeEach(() => {
-  detector = new FailureDetector(1)
+  detector = new FailureDetector(1, timeoutMs)
   tick(1)
   receive(3)
 })
@@ -33,7 +34,7 @@ it('suspects a store after a whole timeout of silence, reports that, and trusts 
   expect(detector.livenessOf(3)).toBe('normal')
   tick(1)
   expect(detector.livenessOf(3)).toBe('silent')
-  expect(detector.report('normal')).toContainEqual({ from: 1, to: 2, state: 'normal', silentStoreIds: [3] })
+  expect(detector.report('normal')).toContainEqual({ from: 1, to: 2, state: 'normal', timeoutMs, silentStoreIds: [3] })
   detector.onMessage(3)
   expect(detector.livenessOf(3)).toBe('normal')
 })
@@ -44,6 +45,14 @@ it('does not suspect a store whose connection has broken but whose reports still
   receive(3)
   tick(ticksPerTimeout)
   expect(detector.suspects(3)).toBe(false)
+})
+
+it('gives a store with a longer timeout that long', () => {
+  receive(3, { timeoutMs: 15 * timeoutMs })
+  tick(15 * ticksPerTimeout)
+  expect(detector.suspects(3)).toBe(false)
+  tick(1)
+  expect(detector.suspects(3)).toBe(true)
 })
 
 it('lets a store fail only when a quorum suspects it', () => {

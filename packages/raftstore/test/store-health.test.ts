@@ -138,3 +138,18 @@ it('catches up once, is backlogged whenever entries wait, and stays stopping', a
   await run(250)
   expect(health.state).toBe('stopping')
 })
+
+it('is stalled while a write to its log takes the failure timeout, even during a shutdown', async () => {
+  const { health, run } = start()
+  health.markStopping()
+  await run(250, { logDelayMs: 2000 })
+  expect(health.state).toBe('stalled')
+  await run(250)
+  expect(health.state).toBe('stopping')
+})
+
+it('is not stalled by a write that has only waited for a pause of the process', async () => {
+  const { health, run } = start({ timerDelayMs: 3000 })
+  await run(3250, { logDelayMs: 3000 })
+  expect(health.state).toBe('normal')
+})

@@ -152,13 +152,12 @@ export class MemberNode {
       },
     )
 
-    // Campaign immediately if there can be no other leader.
+    // Campaign immediately if there can be no other leader. A sole voter needs the guard too, because its log may have
+    // added others. Raft then refuses the campaign.
     const isSoleVoter = applyState.confState.voters.length === 1 && applyState.confState.voters[0] === id
+    if (startup === 'restored') this.#voteGuard.extend(restartGuardMs, clock.now())
     if (isSoleVoter || startup === 'creator') this.#node.campaign()
-    else if (startup === 'restored') {
-      this.#voteGuard.extend(restartGuardMs, clock.now())
-      if (log.hasLedInTerm) this.#seekReelection()
-    }
+    else if (startup === 'restored' && log.hasLedInTerm) this.#seekReelection()
     this.#schedulePoll()
   }
 

@@ -1211,6 +1211,7 @@ function writeRaftMessage(writer: WireWriter, message: RaftMessage): void {
 export interface StoreLiveness {
   state: StoreLivenessState
   silentStoreIds: number[]
+  failureTimeoutMs: number
 }
 
 export const StoreLiveness: MessageDefinition<StoreLiveness> = {
@@ -1218,6 +1219,7 @@ export const StoreLiveness: MessageDefinition<StoreLiveness> = {
   create: (init) => ({
     state: init?.state ?? 0,
     silentStoreIds: init?.silentStoreIds ?? [],
+    failureTimeoutMs: init?.failureTimeoutMs ?? 0,
   }),
   encode: (message) => encodeWith(writeStoreLiveness, message),
   decode: (bytes, budget) => decodeWith('raft_serverpb.StoreLiveness', readStoreLiveness, bytes, budget),
@@ -1225,10 +1227,10 @@ export const StoreLiveness: MessageDefinition<StoreLiveness> = {
   writeTo: writeStoreLiveness,
 }
 
-const StoreLivenessFields: readonly number[] = [1, 2]
+const StoreLivenessFields: readonly number[] = [1, 2, 3]
 
 function readStoreLiveness(reader: WireReader, end: number, into?: StoreLiveness): StoreLiveness {
-  const message: StoreLiveness = into ?? { state: 0, silentStoreIds: [] }
+  const message: StoreLiveness = into ?? { state: 0, silentStoreIds: [], failureTimeoutMs: 0 }
   while (reader.pos < end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1245,6 +1247,9 @@ function readStoreLiveness(reader: WireReader, end: number, into?: StoreLiveness
           reader.close(packedEnd)
         }
         break
+      case 24:
+        message.failureTimeoutMs = reader.uint64Number()
+        break
       default:
         reader.skip(tag, StoreLivenessFields)
     }
@@ -1254,6 +1259,10 @@ function readStoreLiveness(reader: WireReader, end: number, into?: StoreLiveness
 }
 
 function writeStoreLiveness(writer: WireWriter, message: StoreLiveness): void {
+  if (message.failureTimeoutMs !== 0) {
+    writer.uint64Number(message.failureTimeoutMs)
+    writer.tag1(24)
+  }
   if (message.silentStoreIds.length !== 0) {
     const mark = writer.size
     for (let at = message.silentStoreIds.length - 1; at >= 0; at--) writer.uint64Number(message.silentStoreIds[at]!)

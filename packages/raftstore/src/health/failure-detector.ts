@@ -37,11 +37,13 @@ export const isSuspected = (liveness: Liveness) =>
  */
 export class FailureDetector {
   readonly #storeId: StoreId
+  readonly #timeoutMs: number
   readonly #links = new Map<StoreId, Link>()
   #ownState: StoreState = 'normal'
 
-  constructor(storeId: StoreId) {
+  constructor(storeId: StoreId, timeoutMs: number) {
     this.#storeId = storeId
+    this.#timeoutMs = timeoutMs
   }
 
   /**
@@ -67,7 +69,7 @@ export class FailureDetector {
     this.#ownState = state
     const storeIds = [...this.#links.keys()]
     const silentStoreIds = storeIds.filter((id) => this.livenessOf(id) === 'silent')
-    return storeIds.map((to) => ({ from: this.#storeId, to, state, silentStoreIds }))
+    return storeIds.map((to) => ({ from: this.#storeId, to, state, timeoutMs: this.#timeoutMs, silentStoreIds }))
   }
 
   /** Returns true if the report differs from the sender's previous one. */
@@ -105,8 +107,10 @@ export class FailureDetector {
     if (storeId === this.#storeId) return this.#ownState
     const link = this.#links.get(storeId)
     if (link?.report === undefined) return 'unknown'
-    if (link.silentTicks > (link.isDisconnected ? ticksPerTimeout / 2 : ticksPerTimeout)) return 'silent'
-    return link.deafTicks >= deafTicksToSuspect ? 'deaf' : link.report.state
+    // The longer of the two stores' timeouts applies, because a store with a long one reports rarely.
+    const scale = Math.max(1, link.report.timeoutMs / this.#timeoutMs)
+    if (link.silentTicks > scale * (link.isDisconnected ? ticksPerTimeout / 2 : ticksPerTimeout)) return 'silent'
+    return link.deafTicks >= scale * deafTicksToSuspect ? 'deaf' : link.report.state
   }
 
   suspects(storeId: StoreId): boolean {

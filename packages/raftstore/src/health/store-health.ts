@@ -55,6 +55,7 @@ export class StoreHealth {
   #catchingUp: readonly Replica[] = []
   #lastApplyDelayMs = 0
   #isStalled = false
+  #isStopping = false
   #timer: Timer | undefined
 
   constructor(deps: StoreHealthDeps, options: StoreHealthOptions) {
@@ -71,12 +72,12 @@ export class StoreHealth {
   }
 
   get state(): StoreState {
-    if (this.#state !== 'stopping') this.#enter(this.#currentState())
+    this.#enter(this.#currentState())
     return this.#state
   }
 
   markStopping(): void {
-    this.#enter('stopping')
+    this.#isStopping = true
   }
 
   /** True once every replica that was opened at startup has been current, which takes a leader. */
@@ -98,6 +99,7 @@ export class StoreHealth {
 
   #currentState(): StoreState {
     if (this.#isStalled) return 'stalled'
+    if (this.#isStopping) return 'stopping'
     const { clock, applyLoop, flow } = this.#deps
     const timeoutMs = this.#options.electionTimeoutMs
     const isStarting = clock.now() - this.#startedAt < timeoutMs
@@ -107,7 +109,10 @@ export class StoreHealth {
   }
 
   #enter(state: StoreState): void {
-    assert(this.#state !== 'stopping' || state === 'stopping', 'a store that is stopping does not resume')
+    assert(
+      this.#state !== 'stopping' || state === 'stopping' || state === 'stalled',
+      'a store that is stopping does not resume',
+    )
     assert(state !== 'catching-up' || this.#catchingUp.length > 0, 'a store that has rejoined does not catch up again')
     this.#state = state
   }

@@ -23,7 +23,6 @@ import type { RegionCommand } from '../command/region-command.ts'
 import { outdatedDirectoryError } from '../errors.ts'
 import { type PeerMessage, type PeerStatus, unknownStatus } from '../peer-message.ts'
 import type { ApplyState, LogPosition, MergeState, RegionState } from '../region-state.ts'
-import { isSoleVoter } from '../region-voters.ts'
 import type { KeySampler } from '../worker/key-sampler.ts'
 import type { QueryCounter } from '../worker/query-counter.ts'
 import { maxApplyLagMs } from './apply-lag.ts'
@@ -153,7 +152,7 @@ export class Replica {
 
     const confState = confStateOfRegion(region)
     this.voteHold = new VoteHold(deps.clock)
-    if (!isSoleVoter(region, meta)) this.voteHold.extend(deps.leases.startupHold)
+    this.voteHold.extend(deps.leases.startupHold)
     this.#lastTerm = { term: hardState.term, startedAt: deps.clock.now() }
     this.log = new PeerStorage(
       { hardState, confState, truncated: progress.truncated, entries },

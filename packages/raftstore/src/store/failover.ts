@@ -28,6 +28,7 @@ interface Election {
   /** The replica's term when it was queued. */
   readonly term: Term
   attemptCount: number
+  firstAttemptAt: Instant | undefined
   attemptedAt: Instant
   /** When the replica last granted another one's pre-vote. */
   yieldedAt: Instant
@@ -154,12 +155,13 @@ export class Failover {
 
     if (now >= this.#dueAt(replica, election)) {
       election.attemptCount++
+      election.firstAttemptAt ??= now
       election.attemptedAt = now
       replica.forgetLeader()
       replica.campaign('failover')
     }
-    // A campaign that has to be repeated must not hold up the other regions.
-    return election.attemptCount === 1 && now - election.attemptedAt < this.#timeoutMs / 2
+    // A campaign counts for half a timeout at most, so that one which cannot win does not hold up the other regions.
+    return election.firstAttemptAt !== undefined && now - election.firstAttemptAt < this.#timeoutMs / 2
   }
 
   /** The earliest time of the replica's next campaign. */
@@ -192,6 +194,7 @@ export class Failover {
       isUrgent: false,
       term: replica.term,
       attemptCount: 0,
+      firstAttemptAt: undefined,
       attemptedAt: Number.NEGATIVE_INFINITY,
       yieldedAt: Number.NEGATIVE_INFINITY,
     }

@@ -205,7 +205,7 @@ export class RaftStore {
     this.health = new StoreHealth({ clock, writer, applyLoop: this.#applyLoop, flow: this.#flow, canProbe }, timeouts)
     const applyQuota = new ApplyQuota(replicas, logGc)
     const leases = new LeasePolicy(clock, { ...options, electionTimeoutMs })
-    const detector = new FailureDetector(options.storeId)
+    const detector = new FailureDetector(options.storeId, options.failureTimeoutMs)
     this.#detector = detector
     const failover = new Failover(
       { clock, replicas, detector, runGuarded: (run) => this.#runGuarded(run) },

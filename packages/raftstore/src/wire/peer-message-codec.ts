@@ -91,14 +91,18 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
   )
 }
 
-export function encodeLivenessReport({ from, to, state, silentStoreIds }: LivenessReport): Uint8Array {
+export function encodeLivenessReport({ from, to, state, timeoutMs, silentStoreIds }: LivenessReport): Uint8Array {
   return RaftMessage.encode(
     RaftMessage.create({
       regionId: livenessRegionId,
       fromPeer: peerToMessage({ id: 1, storeId: from, role: 'voter' }),
       toPeer: peerToMessage({ id: 1, storeId: to, role: 'voter' }),
       message: messageToProto(newMessage('heartbeat', 1, 1, 0)),
-      liveness: { state: storeStateNumbers[state], silentStoreIds: [...silentStoreIds] },
+      liveness: {
+        state: storeStateNumbers[state],
+        silentStoreIds: [...silentStoreIds],
+        failureTimeoutMs: Math.ceil(timeoutMs),
+      },
     }),
   )
 }
@@ -116,10 +120,10 @@ export function decodeStoreMessage(bytes: Uint8Array): PeerMessage | LivenessRep
     const record = RaftMessage.decode(bytes, new FieldBudget())
     const message = fromRaftMessage(record)
     if (record.liveness === undefined) return message
-    const { state: stateNumber, silentStoreIds } = record.liveness
+    const { state: stateNumber, silentStoreIds, failureTimeoutMs: timeoutMs } = record.liveness
     const state = storeStatesByNumber.get(stateNumber)
     if (state === undefined) throw peerMessageError(`unknown store state ${stateNumber}`)
-    return { from: message.from.storeId, to: message.to.storeId, state, silentStoreIds }
+    return { from: message.from.storeId, to: message.to.storeId, state, timeoutMs, silentStoreIds }
   } catch (cause) {
     if ((cause instanceof RaftstoreError && cause.code === 'RAFTSTORE_PEER_MESSAGE') || !isError(cause)) throw cause
     throw peerMessageError(cause.message, { cause })

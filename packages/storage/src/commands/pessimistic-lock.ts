@@ -1,4 +1,5 @@
 import {
+  type Clock,
   emptyBytes,
   equalBytes,
   type Instant,
@@ -157,12 +158,11 @@ function* lockKeys(
   } catch (error) {
     if (!(error instanceof KeyIsLockedError)) throw error
     const expired = yield* findExpiredLocks(reader, request, keys, error.lockInfo, env)
+    checkDeadline(deadline, env)
     return finalResult([], beginWait(request, options, new KeysAreLockedError(error.lockInfo, expired), env))
   }
 
-  // No in-memory lock may be acquired after the deadline, because the scheduler has then reported that nothing is written.
-  if (deadline !== undefined && env.clock.now() >= deadline) throw new ServerIsBusyError('deadline is exceeded')
-
+  checkDeadline(deadline, env)
   const { locks, results } = batch
   if (env.waiterManager.isIdle !== true)
     env.waiterManager.onAcquired?.({ startTs: request.startTs, keys: locks.map(({ key }) => decodeKey(key)) })
@@ -347,4 +347,9 @@ function beginWait(
     signal: context.signal,
   })
   return { type: 'waiting', blocker, wait }
+}
+
+/** After the deadline, no in-memory lock may be acquired and no waiter queued: the scheduler has reported a failure. */
+function checkDeadline(deadline: Instant | undefined, { clock }: { readonly clock: Clock }): void {
+  if (deadline !== undefined && clock.now() >= deadline) throw new ServerIsBusyError('deadline is exceeded')
 }
