@@ -139,7 +139,7 @@ export const exportCategories = {
     'Log and storage': 'storage.ts log/* entry.ts HardState Snapshot',
     Messages: 'Message message.ts',
     Membership: 'conf-* membership/* quorum/*',
-    'Reads and leases': 'raft-core.ts lease.ts restart-vote-guard.ts',
+    'Reads and leases': 'raft-core.ts lease.ts vote-hold.ts',
     'Replication progress': 'Progress progress/*',
   },
   'raft/replica': { 'Replicated state machine': 'startReplica *', Storage: 'replica/durable-storage.ts' },
