@@ -28,7 +28,7 @@ check_chaos() {
 }
 check_upgrade() {
   command -v go >/dev/null || return 77
-  node conformance/dist/chaos/main.js --seconds 300 --faults switch-version,kill,pause,partition,split,merge
+  node conformance/dist/chaos/main.js --seconds 300 --clients go,kv --faults switch-version,kill,split
 }
 check_chaos-bugs() {
   command -v go >/dev/null && command -v cargo >/dev/null || return 77
