@@ -1,6 +1,8 @@
-import { InvalidArgumentError } from '@stratakv/core'
+import { emptyBytes, InvalidArgumentError, seededRandom } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { Lease, VoteHold } from '../src/index.ts'
+import { Lease, MemoryRaftStorage, SyncNode, VoteHold } from '../src/index.ts'
+import { newMessage } from '../src/message.ts'
+import { jsonConfChanges } from './json-conf-changes.ts'
 
 const term = 5
 const epochMs = 1_700_000_000_000
@@ -70,5 +72,35 @@ describe('a vote hold', () => {
 
   it('needs a clock', () => {
     expect(() => new VoteHold(10 as never)).toThrow(InvalidArgumentError)
+  })
+})
+
+describe('during its hold, a node', () => {
+  function heldNode(voters: number[]): SyncNode {
+    const confState = { voters, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
+    const storage = new MemoryRaftStorage({ index: 1, term: 1, confState, data: emptyBytes })
+    const voteHold = new VoteHold({ now: () => 50 })
+    voteHold.extend(100)
+    const deps = { storage, confChangeCodec: jsonConfChanges, random: seededRandom(1), voteHold }
+    return new SyncNode(deps, { id: 1, electionTicks: 10, heartbeatTicks: 1 })
+  }
+
+  it('does not campaign', () => {
+    const node = heldNode([1, 2, 3])
+    node.campaign()
+    expect(node.role).toBe('follower')
+  })
+
+  it('campaigns if it is the only voter', () => {
+    const node = heldNode([1])
+    node.campaign()
+    expect(node.role).not.toBe('follower')
+  })
+
+  it('ignores a vote request even if it is the only voter, because its log may add others', () => {
+    const node = heldNode([1])
+    const termBefore = node.term
+    node.step(newMessage('vote', 1, 2, termBefore + 1, { index: 5, logTerm: 1 }))
+    expect(node.term).toBe(termBefore)
   })
 })

@@ -12,7 +12,7 @@ const fastDisk = { logLatencyMs: 1 as number | undefined, logDelayMs: 0, engineL
 function start({ timerDelayMs = 0, backlogBytes = 0 } = {}) {
   const clock = simulatedClock()
   const lateClock = { now: () => clock.now(), after: (ms, run) => clock.after(ms + timerDelayMs, run) } as Clock
-  const state = { disk: fastDisk, probeCount: 0 }
+  const state = { disk: fastDisk, probeCount: 0, stallCount: 0 }
   const follower = {
     region: { peers: [{}, {}, {}] },
     peerTracker: { hasLiveLeader: (): boolean => true },
@@ -43,7 +43,7 @@ function start({ timerDelayMs = 0, backlogBytes = 0 } = {}) {
     electionTimeoutMs,
     maxLogBytes: MiB(72),
   })
-  const deps = { clock: lateClock, writer, applyLoop, flow, canProbe: () => true }
+  const deps = { clock: lateClock, writer, applyLoop, flow, canProbe: () => true, onStalled: () => state.stallCount++ }
   const health = new StoreHealth(deps as unknown as StoreHealthDeps, { electionTimeoutMs, failureTimeoutMs: 2000 })
   const reports: object[] = []
   health.onStatsChanged = () => reports.push(health.stats.take())
@@ -146,6 +146,14 @@ it('is stalled while a write to its log takes the failure timeout, even during a
   expect(health.state).toBe('stalled')
   await run(250)
   expect(health.state).toBe('stopping')
+})
+
+it('announces a stall once, with the first sample that shows it', async () => {
+  const { state, run } = start()
+  await run(250, { logDelayMs: 2000 })
+  expect(state.stallCount).toBe(1)
+  await run(1000, { logDelayMs: 3000 })
+  expect(state.stallCount).toBe(1)
 })
 
 it('is not stalled by a write that has only waited for a pause of the process', async () => {

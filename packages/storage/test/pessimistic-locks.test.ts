@@ -19,7 +19,7 @@ import {
 } from '@stratakv/mvcc'
 import { flushPromises, type SimulatedClock, simulatedClock } from '@stratakv/testkit'
 import { plainMemoryLocks } from '@stratakv/testkit/internal'
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { commitCommand } from '../src/commands/commit.ts'
 import type { PessimisticLockRequest } from '../src/commands/pessimistic-lock.ts'
 import { type PrewriteRequest, prewriteCommand } from '../src/commands/prewrite.ts'
@@ -427,15 +427,30 @@ it.each([
   expect(await locked()).toHaveLength(remainingCount)
 })
 
-it('acquires no in-memory lock after the deadline, when the engine responds at last', async () => {
+/** Locks key `a`, and expects the deadline to pass while the engine is reading. Resolves when the engine has responded. */
+async function lockPastDeadline(startTs: Timestamp): Promise<void> {
   const open = kv.snapshot.bind(kv)
   kv.snapshot = async (kvContext) => {
     const snapshot = await open(kvContext)
     return { ...snapshot, get: (...args) => sleep(clock, 1000).then(() => snapshot.get(...args)) }
   }
-  Object.assign(pessimisticLocks, { pipelined: true, inMemory: true })
-  const locking = lock(10n, 'a', { context: { ...context, maxExecutionDurationMs: 500 } })
+  const locking = lock(startTs, 'a', { context: { ...context, maxExecutionDurationMs: 500 }, waitTimeoutMs: 60_000 })
   await expect(clock.settle(locking, 500)).rejects.toHaveProperty('reason', 'deadline is exceeded')
   await clock.settle(storage.awaitWritesInFlight(), 10_000)
-  await clock.settle(lock(20n, 'a', { waitTimeoutMs: -1 }), 10_000)
+}
+
+describe('after its deadline, when the engine responds at last, a request', () => {
+  it('acquires no in-memory lock', async () => {
+    Object.assign(pessimisticLocks, { pipelined: true, inMemory: true })
+    await lockPastDeadline(10n)
+    await clock.settle(lock(20n, 'a', { waitTimeoutMs: -1 }), 10_000)
+  })
+
+  it('does not wait for the lock of another transaction', async () => {
+    Object.assign(pessimisticLocks, { inMemory: false, maxWaitMs: 60_000 })
+    await lock(10n, 'a')
+    const wait = vi.spyOn(waits, 'wait')
+    await lockPastDeadline(20n)
+    expect(wait).not.toHaveBeenCalled()
+  })
 })

@@ -28,6 +28,8 @@ export interface StoreHealthDeps {
   readonly flow: ReplicationFlow
   /** False while the store must not write to its log. */
   readonly canProbe: () => boolean
+  /** Called when the store enters the state `stalled`. */
+  readonly onStalled: () => void
 }
 
 export interface StoreHealthOptions {
@@ -142,10 +144,12 @@ export class StoreHealth {
   }
 
   #observe(sample: DiskSample): void {
-    const { flow, writer, canProbe } = this.#deps
+    const { flow, writer, canProbe, onStalled } = this.#deps
     this.#lastApplyDelayMs = sample.applyDelayMs
     const stalledMs = Math.max(sample.logDelayMs, sample.engineDelayMs / engineStallFactor) - sample.loopWaitMs
+    const wasStalled = this.#isStalled
     this.#isStalled = stalledMs >= this.#options.failureTimeoutMs
+    if (this.#isStalled && !wasStalled) onStalled()
     flow.observe(sample)
 
     // An entry that flow control keeps at its leader waits for this disk too.

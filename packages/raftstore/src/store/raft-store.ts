@@ -202,7 +202,11 @@ export class RaftStore {
     )
     const timeouts = { electionTimeoutMs, failureTimeoutMs: options.failureTimeoutMs }
     const canProbe = () => !this.#isStopped && !diskSpace.isLow
-    this.health = new StoreHealth({ clock, writer, applyLoop: this.#applyLoop, flow: this.#flow, canProbe }, timeouts)
+    const onStalled = () => this.#liveness.report()
+    this.health = new StoreHealth(
+      { clock, writer, applyLoop: this.#applyLoop, flow: this.#flow, canProbe, onStalled },
+      timeouts,
+    )
     const applyQuota = new ApplyQuota(replicas, logGc)
     const leases = new LeasePolicy(clock, { ...options, electionTimeoutMs })
     const detector = new FailureDetector(options.storeId, options.failureTimeoutMs)
