@@ -1,5 +1,6 @@
 import { emptyBytes, type Region } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
+import type { Replica } from '../src/replica/replica.ts'
 import { AcceptedSnapshots } from '../src/snapshot/accepted-snapshots.ts'
 
 const region = (id: number, start = '', end = ''): Region => ({
@@ -32,6 +33,17 @@ describe('an accepted snapshot', () => {
     expect(taken.add(name(10), region(2))).toEqual([])
     expect(taken.add(name(12), region(2))).toMatchObject([name(10)])
     expect([taken.has(name(10)), taken.has(name(12))]).toEqual([false, true])
+  })
+
+  it('pauses the replicas that it replaces, until it is superseded by one that does not', () => {
+    const taken = new AcceptedSnapshots()
+    const source = { regionId: 3 } as Replica
+    taken.add(name(10), region(2), [source])
+    expect(taken.replacedBy(name(10))).toEqual([source])
+    expect(taken.willReplace(source)).toBe(true)
+
+    taken.add(name(12), region(2), [])
+    expect(taken.willReplace(source)).toBe(false)
   })
 
   it('reserves its range until its peer is removed', () => {

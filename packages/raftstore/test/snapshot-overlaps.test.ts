@@ -24,7 +24,7 @@ function overlapsOf(snapshot: Region, ...others: Region[]) {
   const replicas = new ReplicaTable()
   for (const each of [source, ...others]) {
     const knownMergedInto = each === source ? targetAfterMerge : undefined
-    replicas.add({ regionId: each.id, region: each, isInitialized: true, knownMergedInto } as Replica)
+    replicas.add({ regionId: each.id, region: each, isInitialized: true, isIdle: true, knownMergedInto } as Replica)
   }
   const { blockers, replaced } = findSnapshotOverlaps(snapshot, replicas)
   return { blockers: blockers.map(({ regionId }) => regionId), replaced: replaced.map(({ regionId }) => regionId) }

@@ -1,9 +1,13 @@
 import type { Region, RegionId } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { rangesOverlap } from '../key-range.ts'
+import type { Replica } from '../replica/replica.ts'
 import type { SnapshotKey } from './snapshot-file-store.ts'
 
 interface AcceptedSnapshot extends SnapshotKey {
   readonly region: Region
+  /** The replicas of merged regions that are removed when the snapshot is applied. */
+  readonly replaced: readonly Replica[]
   isApplying: boolean
 }
 
@@ -26,11 +30,21 @@ export class AcceptedSnapshots {
    * Adds a snapshot that Raft has accepted. Returns the region's older snapshots that were still pending, whose files
    * are no longer needed.
    */
-  add(key: SnapshotKey, region: Region): readonly SnapshotKey[] {
+  add(key: SnapshotKey, region: Region, replaced: readonly Replica[] = []): readonly SnapshotKey[] {
     if (this.has(key)) return []
     const superseded = this.dropPending(key.regionId)
-    this.#snapshots.push({ ...key, region, isApplying: false })
+    this.#snapshots.push({ ...key, region, replaced, isApplying: false })
     return superseded
+  }
+
+  replacedBy(key: SnapshotKey): readonly Replica[] {
+    const accepted = this.#snapshots.find((each) => isSameKey(each, key))
+    assert(accepted !== undefined, 'Raft has only snapshots that were accepted')
+    return accepted.replaced
+  }
+
+  willReplace(replica: Replica): boolean {
+    return this.#snapshots.some(({ replaced }) => replaced.includes(replica))
   }
 
   markApplying(key: SnapshotKey): void {

@@ -158,7 +158,8 @@ export class SnapshotManager {
       return
     }
     const region = decodeSnapshotData(snapshot.data)
-    for (const superseded of this.#accepted.add(snapshotKeyOf(message.regionId, snapshot), region))
+    const { replaced } = this.#deps.findOverlaps(region)
+    for (const superseded of this.#accepted.add(snapshotKeyOf(message.regionId, snapshot), region, replaced))
       this.#remove(superseded)
   }
 
@@ -187,12 +188,17 @@ export class SnapshotManager {
     return !this.#accepted.overlaps(region) && this.#deps.findOverlaps(region).blockers.length === 0
   }
 
+  /** The replicas that an accepted snapshot replaces. The removal of some may have started since it was accepted. */
+  replacedBy(regionId: RegionId, snapshot: Snapshot): readonly Replica[] {
+    return this.#accepted.replacedBy(snapshotKeyOf(regionId, snapshot))
+  }
+
   /**
-   * Returns the replicas of other regions in the snapshot's range. `canStep` found no blockers for this snapshot, so
-   * any `blockers` in the result are replicas whose removal started after that check.
+   * True if an accepted snapshot replaces the replica. It must then get no messages and apply nothing. A split would
+   * create a region in the range that the snapshot is about to clear.
    */
-  findOverlaps({ data }: Snapshot): SnapshotOverlaps {
-    return this.#deps.findOverlaps(decodeSnapshotData(data))
+  willReplace(replica: Replica): boolean {
+    return this.#accepted.willReplace(replica)
   }
 
   /**

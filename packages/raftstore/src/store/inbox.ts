@@ -50,7 +50,8 @@ export class Inbox {
   #route(message: PeerMessage): void {
     const { storeId, replicas, lifecycle, snapshots, transport, failover } = this.#deps
     const replica = replicas.get(message.regionId)
-    const isDeliverable = message.to.storeId === storeId && !replicas.isInTransition(message.regionId)
+    const isPaused = replica === undefined ? replicas.isInTransition(message.regionId) : snapshots.willReplace(replica)
+    const isDeliverable = message.to.storeId === storeId && !isPaused
     const route = isDeliverable ? routeMessage(message, replica) : 'drop'
     if (route !== 'step') snapshots.discard(message)
     if (route === 'create') {

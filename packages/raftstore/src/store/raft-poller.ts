@@ -102,7 +102,7 @@ export class RaftPoller {
   }
 
   #poll(): void {
-    const { replicas, inbox, transport, writer, metrics, takeTicks, onRoundEnd } = this.#deps
+    const { replicas, inbox, snapshots, transport, writer, metrics, takeTicks, onRoundEnd } = this.#deps
     inbox.deliver()
     const isDue = this.#isTickDue ? takeTicks() : undefined
     this.#isTickDue = false
@@ -115,7 +115,8 @@ export class RaftPoller {
     this.#dirty.clear()
     const startedAt = dirty.length > 0 ? metrics.now() : undefined
     for (const replica of dirty) {
-      const ready = replicas.isInTransition(replica.regionId) ? undefined : replica.collect()
+      if (replicas.isInTransition(replica.regionId) || snapshots.willReplace(replica)) continue
+      const ready = replica.collect()
       if (ready !== undefined) this.#handleReady(replica, ready)
     }
     if (startedAt !== undefined) metrics.recordPoll('ready', startedAt)

@@ -276,11 +276,12 @@ export class ReplicaLifecycle {
    */
   applySnapshot(replica: Replica, ready: ReplicaReady & { readonly snapshot: Snapshot }): void {
     const { replicas, snapshots, writer } = this.#deps
-    const overlaps = snapshots.findOverlaps(ready.snapshot)
-    const removals = overlaps.blockers.map(({ regionId }) => replicas.transitionOf(regionId))
-    const replaced = overlaps.replaced.map((source) => {
-      const { region, knownMergedInto: mergedInto } = source
-      assert(mergedInto !== undefined, 'a snapshot replaces only replicas that are known to be merged')
+    const sources = snapshots.replacedBy(replica.regionId, ready.snapshot)
+    const removals = sources.map(({ regionId }) => replicas.transitionOf(regionId))
+    const running = sources.filter(({ stopped }) => stopped === undefined)
+    const replaced = running.map((source) => {
+      const { region, knownMergedInto: mergedInto, isIdle } = source
+      assert(mergedInto !== undefined && isIdle, 'a snapshot replaces only idle replicas that are known to be merged')
       this.#removeMerged(source, region, mergedInto)
       return { region, mergedInto }
     })
@@ -289,8 +290,6 @@ export class ReplicaLifecycle {
       replaced,
       waitForWrites: async () => {
         await Promise.all(removals)
-        if (replaced.length > 0)
-          await Promise.all([replica, ...overlaps.replaced].map((each) => this.#waitForWrites(each)))
       },
       onCorrupted: (stored) => this.#reopenWithoutData(replica, stored),
       onApplied: () => {

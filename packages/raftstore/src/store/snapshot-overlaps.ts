@@ -7,8 +7,8 @@ import type { ReplicaTable } from './replica-table.ts'
 /**
  * Finds the local replicas of other regions that a snapshot of `region` overlaps. Two regions must never cover the same
  * key on a store, so an overlapping replica blocks the snapshot. The exception is a replica whose region another store
- * has reported as merged. The snapshot replaces that replica, unless it is already being removed or may still be needed
- * to apply the merge: by `region`, if the snapshot is from before the merge, or by another target on this store.
+ * has reported as merged. The snapshot replaces that replica, unless it has writes in flight, is being removed, or may
+ * still be needed to apply the merge: by `region`, if the snapshot is from before it, or by another local target.
  *
  * A source of a merge into `region` counts as overlapping even outside the snapshot's range, if the snapshot may skip
  * the merge. There are two cases:
@@ -49,9 +49,11 @@ function classifyOverlaps(
   replicas: ReplicaTable,
 ): SnapshotOverlaps {
   const isMergedOverlap = (replica: Replica) => overlapping.includes(replica) && replica.knownMergedInto !== undefined
-  const isReplaceable = ({ stopped, knownMergedInto: target }: Replica) => {
+  const isReplaceable = ({ stopped, isIdle, knownMergedInto: target }: Replica) => {
     // A replica that is being removed will delete its range, and must do so before the snapshot writes there.
     if (stopped !== undefined || target === undefined) return false
+    // A replica that is applying entries may still split, and the new region would lose its data with this one's.
+    if (!isIdle) return false
     if (target.id === regionId) return snapshotVersion >= target.epoch.version
     // The local replica of the target may still absorb the region by applying the merge.
     const replica = replicas.getIncludingInactive(target.id)

@@ -1,4 +1,4 @@
-import { MergingModeError, type Region, type RegionId, RegionNotFoundError, seededRandom } from '@stratakv/core'
+import { MergingModeError, type Region, type RegionId, RegionNotFoundError, seededRandom, sleep } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import type { CommandBody } from '../../src/index.ts'
 import { regionStateKey } from '../../src/keys.ts'
@@ -170,6 +170,39 @@ describe('two adjacent regions', () => {
     expect(cluster.network.snapshotCount).toBeGreaterThan(0)
     expect(await valueOn(cluster, 3, 'b')).toEqual(text('3'))
     await expectMerged(cluster)
+    await cluster.close()
+  })
+
+  it('keep the data of a region that a replaced source was still splitting off', async () => {
+    const cluster = await startSplit()
+    const splitOff = 3
+    const { engine } = cluster.store(3)!.engines
+    const writeNow = engine.write.bind(engine)
+    const engineRecovered = sleep(cluster.clock, 12 * electionMs)
+    engine.write = (...args) => engineRecovered.then(() => writeNow(...args))
+    const requests = [{ splitKey: text('c'), regionId: splitOff, peerIds: [301, 302, 303] }]
+    await change(cluster, source, { type: 'split', requests, rightDerive: true })
+    await cluster.clock.advance(electionMs)
+    // Store 3's response to this write tells the leader that it has committed the split.
+    await write(cluster, source, 'e', '4')
+    await cluster.clock.advance(baseTickMs)
+
+    cluster.network.cut([1, 2], [3])
+    cluster.network.cut([3], [1, 2])
+    await merge(cluster)
+    await cluster.clock.advance(electionMs)
+    await write(cluster, target, 'd', '3')
+    await cluster.clock.advance(electionMs)
+    const { index, term } = cluster.leaderOf(target)!.replica.progress.applied
+    await change(cluster, target, { type: 'compact-log', index: index - 1, term })
+    cluster.network.heal()
+    await cluster.clock.advance(16 * electionMs)
+
+    expect(cluster.store(3)!.store.failure).toBeUndefined()
+    expect(regionOn(cluster, 3, source)).toBeUndefined()
+    expect(regionOn(cluster, 3, splitOff)).toMatchObject({ startKey: text(''), endKey: text('c') })
+    expect(await valueOn(cluster, 3, 'a')).toEqual(text('1'))
+    expect(await valueOn(cluster, 3, 'd')).toEqual(text('3'))
     await cluster.close()
   })
 
