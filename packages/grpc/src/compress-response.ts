@@ -1,11 +1,17 @@
 import { promisify } from 'node:util'
-import { constants, gzip } from 'node:zlib'
-import { type HttpResponse, KiB } from '@stratakv/core'
+import { constants, gzip, gzipSync } from 'node:zlib'
+import { type HttpResponse, KiB, MiB } from '@stratakv/core'
 
 /** Responses up to this size are sent uncompressed. */
 const compressionThresholdBytes = KiB(4)
 
-/** Runs on the libuv thread pool, so it does not block the event loop. */
+/**
+ * Only larger responses are compressed on the libuv thread pool. A hung disk can occupy all its threads, and `/metrics`
+ * must still respond.
+ */
+const maxSyncBytes = MiB(1)
+/** Higher compression levels take several times as long for little gain. */
+const gzipOptions = { level: constants.Z_BEST_SPEED }
 const gzipAsync = promisify(gzip)
 
 /**
@@ -26,8 +32,7 @@ export async function compressResponse(response: HttpResponse, acceptEncoding = 
     return response
   return {
     ...response,
-    // Higher compression levels take several times as long for little gain.
-    body: await gzipAsync(body, { level: constants.Z_BEST_SPEED }),
+    body: body.length <= maxSyncBytes ? gzipSync(body, gzipOptions) : await gzipAsync(body, gzipOptions),
     headers: { ...headers, 'content-encoding': 'gzip', vary: 'accept-encoding' },
   }
 }

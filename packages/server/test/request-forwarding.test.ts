@@ -1,8 +1,9 @@
-import { rpcStatus, systemClock, systemRandom } from '@stratakv/core'
+import { noTelemetry, type RpcCall, rpcStatus, systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { tikvMethods } from '@stratakv/proto'
 import { Context, RawGetRequest } from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsRequest, type BatchCommandsResponse } from '@stratakv/proto/tikvpb'
+import { RequestForwarder } from '@stratakv/tikv-service'
 import { afterAll, expect, it } from 'vitest'
 import { StorageNode } from '../src/index.ts'
 
@@ -58,4 +59,20 @@ it('forwards only to the stores of its cluster', async () => {
   const refusal = { status: rpcStatus.unavailable, message: expect.stringContaining('not known as a store') }
   await expect(rpc.unary(proxyAddress, tikvMethods.rawGet, request, to(pd!))).rejects.toMatchObject(refusal)
   await expect(batchGet(pd!)).rejects.toMatchObject(refusal)
+})
+
+it('responds with UNAVAILABLE once the connections for forwarding are closed', async () => {
+  const closed = grpcRpc({ clock: systemClock(), random: systemRandom() })
+  await closed.close()
+  const { placementDriver } = leader
+  const forwarder = new RequestForwarder({
+    rpc: closed,
+    placementDriver,
+    clock: systemClock(),
+    telemetry: noTelemetry(),
+  })
+  const call = { metadata: () => leaderAddress } as unknown as RpcCall
+  await expect(forwarder.forward(tikvMethods.rawGet, request, call)).rejects.toMatchObject({
+    status: rpcStatus.unavailable,
+  })
 })

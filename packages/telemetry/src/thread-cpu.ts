@@ -1,4 +1,4 @@
-import { readdir, readFile } from 'node:fs/promises'
+import { readdirSync, readFileSync } from 'node:fs'
 import type { Metric } from 'prom-client'
 
 const taskDirectory = '/proc/self/task'
@@ -20,22 +20,30 @@ export function threadCpuMetric(): Metric {
     help: 'CPU time per thread',
     type: 'counter',
     aggregator: 'sum',
-    get: async () => ({ ...metric, values: await readThreadSamples() }),
+    get: async () => ({ ...metric, values: readThreadSamples() }),
     reset() {},
   }
   return metric as unknown as Metric
 }
 
-async function readThreadSamples(): Promise<ThreadSample[]> {
-  const ids = await readdir(taskDirectory).catch(() => [])
-  const samples = await Promise.all(
-    ids.map(async (tid): Promise<ThreadSample | undefined> => {
-      // The thread may have exited since the directory was listed.
-      const stat = await readFile(`${taskDirectory}/${tid}/stat`, 'latin1').catch(() => '')
-      return parseThreadStat(tid, stat, Number(tid) === process.pid)
+/** Reads synchronously: procfs does not wait for a disk, while a hung disk can occupy all of libuv's threads. */
+function readThreadSamples(): ThreadSample[] {
+  return orEmpty(() => readdirSync(taskDirectory)).flatMap((tid) =>
+    orEmpty(() => {
+      const stat = readFileSync(`${taskDirectory}/${tid}/stat`, 'latin1')
+      const sample = parseThreadStat(tid, stat, Number(tid) === process.pid)
+      return sample === undefined ? [] : [sample]
     }),
   )
-  return samples.filter((sample) => sample !== undefined)
+}
+
+/** There may be no procfs, and a thread may have exited since the directory was listed. */
+function orEmpty<T>(read: () => T[]): T[] {
+  try {
+    return read()
+  } catch {
+    return []
+  }
 }
 
 /**

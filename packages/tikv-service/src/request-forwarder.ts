@@ -1,5 +1,6 @@
 import {
   type Clock,
+  ClosedError,
   type Counter,
   type Instant,
   type MethodBinding,
@@ -78,7 +79,8 @@ export class RequestForwarder {
       return response
     } catch (error) {
       this.#count(method.path, false)
-      throw error
+      if (!(error instanceof ClosedError)) throw error
+      throw new RpcStatusError(rpcStatus.unavailable, `cannot forward to ${address}: this store is shutting down`)
     }
   }
 

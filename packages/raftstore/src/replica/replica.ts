@@ -316,6 +316,11 @@ export class Replica {
     this.hibernation.onActivity()
   }
 
+  /** True if a command or a read is waiting for the replica. */
+  get hasPendingRequests(): boolean {
+    return this.#proposer.count > 0 || !this.reads.isEmpty
+  }
+
   /** True if the replica must not hibernate: a request is waiting for it, or it is doing something that needs ticks. */
   get hasWork(): boolean {
     if (this.#stopped !== undefined || !this.isIdle || !this.hasData || !this.reads.isEmpty) return true

@@ -18,7 +18,7 @@ import {
   StoreStoppedError,
 } from '@stratakv/core'
 import type { ReplicaReadGuard } from '@stratakv/core/internal'
-import { queueMicrotask } from '@stratakv/core/internal'
+import { formsQuorum, queueMicrotask } from '@stratakv/core/internal'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { DiskSpaceGuard } from '../disk-space-guard.ts'
 import { regionObserverError, StoreRemovedError, snapshotRejectedError } from '../errors.ts'
@@ -511,6 +511,14 @@ export class RaftStore {
   receiveLiveness(report: LivenessReport): void {
     if (this.#isStopped || this.#recovery.failedStores.has(report.from)) return
     if (report.to === this.storeId) this.#liveness.onReport(report)
+  }
+
+  /** True if a request is waiting for a region whose quorum is suspected to have failed. It visits every replica. */
+  isWaitingForLostQuorum(): boolean {
+    const isUp = ({ storeId }: Peer) => storeId === this.storeId || !this.#detector.suspects(storeId)
+    return [...this.replicas.values()].some(
+      (replica) => replica.hasPendingRequests && !formsQuorum(replica.region, isUp),
+    )
   }
 
   /** Tells the other stores and, with the next heartbeat, PD that this store is shutting down and takes no leaders. */

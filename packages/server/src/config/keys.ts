@@ -102,7 +102,7 @@ export const configKeys = {
     duration(
       '10s',
       '0s',
-      'Maximum time that a node spends at shutdown on transferring its leaders and finishing in-flight commands. Newer TiKV versions also have this key, with a default of 20s.',
+      'Maximum time that a node spends at shutdown on transferring its leaders and finishing in-flight commands. Closing its files can take longer if the disk hangs. Newer TiKV versions also have this key, with a default of 20s.',
     ),
   ),
   'server.grpc-concurrent-stream': integer(

@@ -20,7 +20,8 @@ export const raftKeys = {
   'raftstore.store-failure-timeout': duration(
     '2s',
     '200ms',
-    'A store loses its leaders when it has been silent for this long, or its disk has stalled, and so does the embedded PD. A higher value tolerates longer pauses, and makes each failover slower. Not in TiKV.',
+    'A store loses its leaders when it has been silent for this long, or its disk has stalled, and so does the embedded PD. A higher value tolerates longer pauses, up to the election timeout, and makes each failover slower. From 200ms to 1h. Not in TiKV.',
+    '1h',
   ),
   'raftstore.raft-entry-max-size': size(
     '8MiB',

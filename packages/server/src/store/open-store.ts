@@ -1,4 +1,4 @@
-import type { MethodBinding } from '@stratakv/core'
+import type { MethodBinding, Timer } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import type { RaftStore, StoreDescription } from '@stratakv/raftstore'
 import { deletedRangeFinder } from '@stratakv/storage'
@@ -19,6 +19,7 @@ import { PdReporter } from './pd-reporter.ts'
 import type { StoreDeps } from './store-deps.ts'
 
 const appliedWriteCheck = is.having({ changes: is.array })
+const quorumPollMs = 100
 
 /** A store that has joined its cluster, sends heartbeats and serves in-process calls. */
 export interface OpenStore {
@@ -52,7 +53,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
     ...deps.diskFaults(),
   }))
   stack.defer(deps.closePorts)
-  limitShutdownTime(runtime, raftStore)
+  const watchQuorum = limitShutdownTime(runtime, raftStore)
 
   const clientDeps = { ...context, placementDriver, apiVersion: joined.apiVersion, remoteRpc: rpc }
   const client = new EmbeddedClient(clientDeps, joined.description.address)
@@ -89,10 +90,11 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
       client.ownAddress = addresses.address
       raftStore.broadcastWakeUp()
     },
-    transferLeaders() {
+    async transferLeaders() {
       reporter.heartbeater.reportShutdown()
       // Leader transfer gets half of the timeout, and in-flight commands get the rest.
-      return raftStore.evictLeaders(context.config.current['server.graceful-shutdown-timeout'] / 2)
+      await raftStore.evictLeaders(context.config.current['server.graceful-shutdown-timeout'] / 2)
+      watchQuorum()
     },
   }
 }
@@ -186,17 +188,32 @@ function createStore(runtime: NodeRuntime, deps: StoreDeps, layers: Layers): Int
 }
 
 /**
- * Sets a timeout for the shutdown steps that are registered after this call. Without a quorum a write would block
- * forever, and so would these steps. On timeout the Raft store is closed, which fails such writes.
+ * Limits the shutdown steps that are registered after this call. Without a quorum a write would block forever, and so
+ * would these steps. Closing the Raft store fails such writes. That happens on timeout, or, once the returned function
+ * has been called, as soon as a request waits for a lost quorum.
  */
-function limitShutdownTime({ context, closing, stack }: NodeRuntime, raftStore: RaftStore): void {
-  let timer: { cancel(): void } | undefined
+function limitShutdownTime({ context, closing, stack }: NodeRuntime, raftStore: RaftStore): () => void {
+  const { clock, config, logger } = context
+  let timeout: Timer | undefined
+  let poll: Timer | undefined
+  const stopWaiting = () => void raftStore.close().catch(() => {})
   closing.addEventListener('abort', () => {
-    const afterMs = context.config.current['server.graceful-shutdown-timeout']
-    timer = context.clock.after(afterMs, () => {
-      context.logger.warn('graceful shutdown timed out', { afterMs })
-      void raftStore.close().catch(() => {})
+    const afterMs = config.current['server.graceful-shutdown-timeout']
+    timeout = clock.after(afterMs, () => {
+      logger.warn('graceful shutdown timed out', { afterMs })
+      stopWaiting()
     })
   })
-  stack.defer(() => timer?.cancel())
+  stack.defer(() => {
+    timeout?.cancel()
+    poll?.cancel()
+  })
+
+  return function watchQuorum() {
+    poll = clock.after(quorumPollMs, () => {
+      if (!raftStore.isWaitingForLostQuorum()) return watchQuorum()
+      logger.info('shutting down without waiting for requests whose region has lost its quorum')
+      stopWaiting()
+    })
+  }
 }

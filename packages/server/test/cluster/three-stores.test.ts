@@ -1,15 +1,15 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { DeadlockError } from '@stratakv/client'
-import { sleep, systemClock } from '@stratakv/core'
+import { DeadlockError, UndeterminedError } from '@stratakv/client'
+import { silentLogger, sleep, systemClock } from '@stratakv/core'
 import { encodeKey } from '@stratakv/mvcc'
 import { peerToMessage } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { dataKey } from '@stratakv/raftstore'
 import { type Config, StorageNode } from '@stratakv/server'
 import { findRocksdbFailure, internalsOf } from '@stratakv/server/internal'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { RpcClient, tikvMethods } from '../support/rpc-client.ts'
 import { bytes } from '../support/test-node.ts'
 
@@ -24,6 +24,8 @@ const fastConfig: Partial<Config> = {
   'raftstore.pd-store-heartbeat-tick-interval': 1000,
 }
 
+const livenessIntervalMs = 250
+
 let parent: string
 const nodes: StorageNode[] = []
 
@@ -35,10 +37,15 @@ afterEach(async () => {
   await rm(parent, { recursive: true })
 })
 
-async function startNode(name: string, config: Partial<Config>): Promise<{ node: StorageNode; pd: string }> {
+async function startNode(
+  name: string,
+  config: Partial<Config>,
+  logger = silentLogger(),
+): Promise<{ node: StorageNode; pd: string }> {
   const node = await StorageNode.open({
     defaultApiVersion: 1,
     dataDir: join(parent, name),
+    logger,
     config: { ...fastConfig, ...config },
   })
   nodes.push(node)
@@ -74,6 +81,29 @@ describe('three stores', () => {
     }
     await second.raw.put('since', 'then')
     expect(new TextDecoder().decode(await third.raw.get('since'))).toBe('then')
+  })
+
+  it('let the last one close although a write on it has lost its quorum', async () => {
+    const logger = { ...silentLogger(), info: vi.fn() }
+    const config = { 'server.graceful-shutdown-timeout': 3_600_000, 'raftstore.raft-election-timeout-ticks': 10_000 }
+    const { node: first, pd } = await startNode('one', config, logger)
+    const others = [
+      await startNode('two', { 'pd.endpoints': [pd] }),
+      await startNode('three', { 'pd.endpoints': [pd] }),
+    ]
+    await threeVoters(first)
+    // A store can be suspected only after its first liveness report. These timers run after those of the reports.
+    for (let count = 0; count < 3; count++) await sleep(systemClock(), livenessIntervalMs)
+    await first.raw.put('key', 'replicated')
+    for (const { node } of others) await node.close()
+
+    const { raftStore } = internalsOf(first.store)
+    const [leader] = raftStore.replicas.values()
+    const write = first.raw.put('key', 'not replicated').catch((error) => error)
+    await until(async () => leader!.hasPendingRequests)
+    await first.close()
+    expect(await write).toBeInstanceOf(UndeterminedError)
+    expect(logger.info).toHaveBeenCalledWith(expect.stringContaining('has lost its quorum'))
   })
 
   it('keep in-memory locks through a leader transfer if they exceed raftstore.raft-entry-max-size', {
