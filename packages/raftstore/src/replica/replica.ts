@@ -601,6 +601,11 @@ export class Replica {
     this.status.onApplied(position.index)
   }
 
+  /** Replaces `onApplied` while the replica is being removed. Its range stays reserved, so it must follow a merge. */
+  onAppliedDuringRemoval(entries: readonly AppliedEntry[]): void {
+    this.#state = entries.at(-1)!.stateAfter
+  }
+
   /** Must be called, in log order, when entries have been applied to the engine. */
   onApplied(entries: readonly AppliedEntry[]): void {
     for (const entry of entries) {

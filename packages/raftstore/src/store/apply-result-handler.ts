@@ -40,9 +40,10 @@ export class ApplyResultHandler {
     // Even if this replica is being removed, its splits and merges have already changed other regions and must be
     // handled.
     const isBeingRemoved = replicas.isInTransition(replica.regionId)
-    if (!isBeingRemoved) replica.onApplied(entries)
+    if (isBeingRemoved) replica.onAppliedDuringRemoval(entries)
+    else replica.onApplied(entries)
     if (isStopped()) return
-    const hasRegionChanged = !isBeingRemoved && previousRegion !== replica.region
+    const hasRegionChanged = previousRegion !== replica.region
     if (hasRegionChanged) replicas.invalidateOrder()
     const observesWrites = !isBeingRemoved && observers.observesWrites
     for (const entry of entries) {
@@ -50,7 +51,8 @@ export class ApplyResultHandler {
       if (entry.effect !== undefined)
         this.#handleEffect(replica, entry.effect, entry.stateAfter.region, isLeader && !isBeingRemoved)
     }
-    if (hasRegionChanged && !replica.region.peers.some((peer) => peer.storeId === storeId)) lifecycle.destroy(replica)
+    if (isBeingRemoved || !hasRegionChanged) return
+    if (!replica.region.peers.some((peer) => peer.storeId === storeId)) lifecycle.destroy(replica)
   }
 
   #handleEffect(replica: Replica, effect: ApplyEffect, region: Region, isLeader: boolean): void {

@@ -68,7 +68,7 @@ export class Inbox {
     else if (message.extra === 'stale-peer-response') replica.peerTracker.wakeUpLaterPeers(message.checkPeers ?? [])
     else if (message.extra !== undefined) replica.hibernation.onExtraMessage(message, message.extra)
     else if (message.message.type !== 'snapshot') replica.step(message)
-    else if (snapshots.canStep(message)) {
+    else if (!lifecycle.isSplitPending(message.regionId) && snapshots.canStep(message)) {
       replica.step(message)
       snapshots.afterStep(message, replica.node.pendingSnapshot)
     } else snapshots.discard(message)

@@ -513,12 +513,11 @@ export class RaftStore {
     if (report.to === this.storeId) this.#liveness.onReport(report)
   }
 
-  /** True if a request is waiting for a region whose quorum is suspected to have failed. It visits every replica. */
+  /** True if requests are pending, and only for regions whose quorum is suspected to have failed. It visits every replica. */
   isWaitingForLostQuorum(): boolean {
     const isUp = ({ storeId }: Peer) => storeId === this.storeId || !this.#detector.suspects(storeId)
-    return [...this.replicas.values()].some(
-      (replica) => replica.hasPendingRequests && !formsQuorum(replica.region, isUp),
-    )
+    const waiting = [...this.replicas.values()].filter(({ hasPendingRequests }) => hasPendingRequests)
+    return waiting.length > 0 && waiting.every(({ region }) => !formsQuorum(region, isUp))
   }
 
   /** Tells the other stores and, with the next heartbeat, PD that this store is shutting down and takes no leaders. */

@@ -137,6 +137,11 @@ export class ReplicaLifecycle {
     return true
   }
 
+  /** True from `reserveSplit` until the split has created the replica. A snapshot must not initialize it meanwhile. */
+  isSplitPending(regionId: RegionId): boolean {
+    return this.#pendingSplits.has(regionId)
+  }
+
   /**
    * Creates an uninitialized replica for a message. A snapshot later provides the replica's region metadata and data.
    * The peer may have voted before a restart, so its hard state is read first.

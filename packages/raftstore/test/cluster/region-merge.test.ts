@@ -1,6 +1,6 @@
 import { MergingModeError, type Region, type RegionId, RegionNotFoundError, seededRandom, sleep } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import type { CommandBody } from '../../src/index.ts'
+import type { CommandBody, PeerMessage } from '../../src/index.ts'
 import { regionStateKey } from '../../src/keys.ts'
 import { decodeRegionRecord } from '../../src/state-records.ts'
 import { StalePeerChecker } from '../../src/worker/stale-peer-checker.ts'
@@ -54,6 +54,20 @@ const regionOn = (cluster: SimulatedCluster, storeId: number, regionId: RegionId
 
 const valueOn = (cluster: SimulatedCluster, storeId: number, key: string) =>
   cluster.store(storeId)!.engines.engine.get('default', text(`z${key}`))
+
+async function until({ clock }: SimulatedCluster, isDone: () => boolean): Promise<void> {
+  const deadline = clock.now() + 10 * electionMs
+  while (!isDone() && clock.now() < deadline) await clock.advance(0.5)
+  expect(isDone()).toBe(true)
+}
+
+/** Makes all calls of an engine's method wait until `ms` from now. */
+function stallEngine(cluster: SimulatedCluster, storeId: number, method: 'write' | 'deleteRange', ms: number): void {
+  const { engine } = cluster.store(storeId)!.engines
+  const run = engine[method].bind(engine) as (...args: unknown[]) => Promise<void>
+  const recovered = sleep(cluster.clock, ms)
+  engine[method] = (...args: unknown[]) => recovered.then(() => run(...args))
+}
 
 async function expectMerged(cluster: SimulatedCluster): Promise<void> {
   for (const { id, store, engines } of cluster.stores) {
@@ -176,10 +190,7 @@ describe('two adjacent regions', () => {
   it('keep the data of a region that a replaced source was still splitting off', async () => {
     const cluster = await startSplit()
     const splitOff = 3
-    const { engine } = cluster.store(3)!.engines
-    const writeNow = engine.write.bind(engine)
-    const engineRecovered = sleep(cluster.clock, 12 * electionMs)
-    engine.write = (...args) => engineRecovered.then(() => writeNow(...args))
+    stallEngine(cluster, 3, 'write', 12 * electionMs)
     const requests = [{ splitKey: text('c'), regionId: splitOff, peerIds: [301, 302, 303] }]
     await change(cluster, source, { type: 'split', requests, rightDerive: true })
     await cluster.clock.advance(electionMs)
@@ -203,6 +214,59 @@ describe('two adjacent regions', () => {
     expect(regionOn(cluster, 3, splitOff)).toMatchObject({ startKey: text(''), endKey: text('c') })
     expect(await valueOn(cluster, 3, 'a')).toEqual(text('1'))
     expect(await valueOn(cluster, 3, 'd')).toEqual(text('3'))
+    await cluster.close()
+  })
+
+  it("keep the source's range reserved while a target that was absorbing it is being removed", async () => {
+    const cluster = await startSplit()
+    const { store } = cluster.store(3)!
+    await merge(cluster)
+    await until(cluster, () => store.replicas.get(source)!.merging !== undefined)
+    stallEngine(cluster, 3, 'write', electionMs)
+    stallEngine(cluster, 3, 'deleteRange', 4 * electionMs)
+    await until(cluster, () => store.replicas.get(source)!.applyTarget.isMerged)
+
+    const region = regionOn(cluster, 3, target)!
+    store.removeIfStale({ ...region, peers: [], epoch: { ...region.epoch, confVer: region.epoch.confVer + 1 } })
+    await cluster.clock.advance(2 * electionMs)
+    const owners = store.replicas.overlapping({ startKey: text('a'), endKey: text('b') })
+    expect(owners.map(({ regionId }) => regionId)).toEqual([target])
+    await cluster.clock.advance(4 * electionMs)
+    await cluster.close()
+  })
+
+  it('apply no snapshot to a region that a split is about to create', async () => {
+    const cluster = await startSplit()
+    const { network, clock } = cluster
+    const splitOff = 3
+    network.isLost = ({ to }) => to.storeId === 3
+    // Region 3 gets [c, m) from region 1, absorbs region 2, and then keeps only the keys from `p` on.
+    const first = [{ splitKey: text('c'), regionId: splitOff, peerIds: [301, 302, 303] }]
+    await change(cluster, source, { type: 'split', requests: first, rightDerive: false })
+    await clock.advance(electionMs)
+    await lead(cluster, splitOff, 1)
+    await clock.settle(cluster.store(1)!.store.mergeInto(target, regionOn(cluster, 1, splitOff)!), electionMs)
+    await clock.advance(electionMs)
+    const second = [{ splitKey: text('p'), regionId: 4, peerIds: [401, 402, 403] }]
+    await change(cluster, splitOff, { type: 'split', requests: second, rightDerive: true })
+    await write(cluster, splitOff, 'z', '3')
+
+    // Store 3 creates an empty replica of region 3, and then gets the first split, whose write stalls.
+    const isSnapshot = ({ message }: PeerMessage) => message.type === 'snapshot'
+    network.isLost = (message) => message.to.storeId === 3 && (message.regionId === source || isSnapshot(message))
+    await until(cluster, () => regionOn(cluster, 3, splitOff) !== undefined)
+    stallEngine(cluster, 3, 'write', 8 * electionMs)
+    network.isLost = isSnapshot
+    await until(
+      cluster,
+      () => cluster.store(3)!.store.replicas.get(source)!.applyTarget.state.region.endKey[0] === text('c')[0],
+    )
+    network.isLost = () => false
+    await clock.advance(24 * electionMs)
+
+    expect(cluster.store(3)!.store.failure).toBeUndefined()
+    expect(regionOn(cluster, 3, splitOff)).toMatchObject({ startKey: text('p'), endKey: text('') })
+    expect(await valueOn(cluster, 3, 'z')).toEqual(text('3'))
     await cluster.close()
   })
 

@@ -104,7 +104,7 @@ export class SimulatedNetwork {
     const [latencyMs, dropRate] = [() => this.latencyMs, () => randomFraction(this.#random) < this.dropRate / 4]
     const isCorrupt = this.corruptSnapshotCount > 0
     if (isCorrupt) this.corruptSnapshotCount--
-    const isCut = () => this.#cut.has(link) || this.#receivers.get(to) === undefined
+    const isCut = () => this.#cut.has(link) || this.#receivers.get(to) === undefined || this.isLost(message)
     async function* delayed(): AsyncGenerator<Uint8Array> {
       for await (const chunk of chunks) {
         await sleep(clock, latencyMs())

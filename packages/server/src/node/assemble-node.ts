@@ -121,6 +121,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
   let served: Promise<Endpoints> | undefined
   // Shutdown waits for a `serve` in progress before it stops the modules, because `serve` runs their `onServe` hooks.
   drainStack.defer(() => served?.catch(() => {}))
+  drainStack.defer(opened.watchQuorum)
   drainStack.defer(() =>
     modules.customCommands.drain(context.clock, context.config.current['server.graceful-shutdown-timeout'] / 2),
   )

@@ -244,7 +244,7 @@ export class StorageNode implements AsyncDisposable {
   /**
    * Transfers leaders, stops the modules, lets in-flight calls finish, closes the ports and releases the data
    * directory. Writes that still wait for replication fail with an undetermined outcome after
-   * `server.graceful-shutdown-timeout`, or as soon as one of them has lost its quorum. Idempotent.
+   * `server.graceful-shutdown-timeout`, or as soon as all of them have lost their quorum. Idempotent.
    * @throws CompositionError if a module's deferred function throws or times out. Everything else is still released.
    */
   close(): Promise<void> {

@@ -34,6 +34,8 @@ export interface OpenStore {
   register(addresses: Pick<StoreDescription, 'address' | 'statusAddress'>): Promise<void>
   /** The first step of a graceful shutdown. */
   transferLeaders(): Promise<void>
+  /** From now on, the shutdown stops waiting as soon as all pending requests have lost their quorum. */
+  watchQuorum(): void
 }
 
 /**
@@ -90,12 +92,12 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
       client.ownAddress = addresses.address
       raftStore.broadcastWakeUp()
     },
-    async transferLeaders() {
+    transferLeaders() {
       reporter.heartbeater.reportShutdown()
       // Leader transfer gets half of the timeout, and in-flight commands get the rest.
-      await raftStore.evictLeaders(context.config.current['server.graceful-shutdown-timeout'] / 2)
-      watchQuorum()
+      return raftStore.evictLeaders(context.config.current['server.graceful-shutdown-timeout'] / 2)
     },
+    watchQuorum,
   }
 }
 
@@ -190,7 +192,7 @@ function createStore(runtime: NodeRuntime, deps: StoreDeps, layers: Layers): Int
 /**
  * Limits the shutdown steps that are registered after this call. Without a quorum a write would block forever, and so
  * would these steps. Closing the Raft store fails such writes. That happens on timeout, or, once the returned function
- * has been called, as soon as a request waits for a lost quorum.
+ * has been called, as soon as all pending requests have lost their quorum.
  */
 function limitShutdownTime({ context, closing, stack }: NodeRuntime, raftStore: RaftStore): () => void {
   const { clock, config, logger } = context
