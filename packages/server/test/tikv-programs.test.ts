@@ -35,6 +35,30 @@ it('built-in GC keeps the snapshot of a client other than ours, until that is tu
   await expect.poll(published).toBeGreaterThan(version)
 })
 
+it('a reader that keeps its snapshot is reported, and GC passes it at its maximum age', { tags: 'long' }, async () => {
+  const config = { 'gc.enable': false, 'gc.life-time': 1000, 'gc.run-interval': 1000, 'gc.blocked-threshold': 1000 }
+  await using served = await serveTestNode({
+    ...config,
+    'gc.snapshot-idle-timeout': 4000,
+    'raftstore.pd-store-heartbeat-tick-interval': 1000,
+  })
+  const { node, store, route, endpoints } = served
+  const version = await node.placementDriver.timestamps(1)
+  await node.placementDriver.updateServiceSafePoint('gc_worker', version - 1n, Infinity, 'stratakv-gc')
+  await node.placementDriver.updateGcSafePoint(version - 1n, 'stratakv-gc')
+  const read = () =>
+    store.call(tikvMethods.kvGet, kvrpcpb.GetRequest.create({ context: route.context, key: bytes('k'), version }))
+  await read()
+  await expect.poll(() => node.store.records!.read('/stratakv/gc/snapshots/')).toHaveLength(1)
+
+  await node.changeConfig({ 'gc.enable': true })
+  const problems = async () => (await fetch(`http://${endpoints.pd}/pd/api/v1/cluster/problems`)).text()
+  await expect.poll(() => read().then(problems)).toContain('a client that has kept reading the snapshot')
+
+  await node.changeConfig({ 'gc.snapshot-max-age': '2s' })
+  await expect.poll(() => read().then(() => node.placementDriver.advanceTxnSafePoint(0n))).toBeGreaterThan(version)
+})
+
 it('a request over a limit that TiKV lacks is logged and counted, and an ordinary error is not', async () => {
   const probe = defineModule({ name: 'probe', setup: ({ telemetry }) => telemetry })
   const warnings: string[] = []

@@ -15,6 +15,7 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { abortableSleep } from '@stratakv/core/internal'
+import type { SnapshotTracker } from './gc/snapshot-tracker.ts'
 
 /** Result of resolving the locks up to a timestamp. */
 export interface ResolvedLocks {
@@ -39,8 +40,8 @@ export interface GcCoordinatorDeps {
    * locks. It is harmless if two stores briefly coordinate at the same time.
    */
   readonly isGcLeader: () => boolean
-  /** Returns the timestamp of the oldest snapshot that must stay readable, unless TiDB or an application manages GC. */
-  readonly oldestSnapshotTs?: (() => Promise<Timestamp>) | undefined
+  /** The snapshots that must stay readable, unless TiDB or an application manages GC. */
+  readonly snapshots?: Pick<SnapshotTracker, 'oldestInUse' | 'usualAgeMs'> | undefined
   /**
    * Commits or rolls back the locks of all transactions that started at or before `safePoint`. Locks of live
    * transactions are skipped.
@@ -125,8 +126,8 @@ export class GcCoordinator {
   }
 
   /**
-   * How far a transaction, a service safe point or failed runs hold the safe point behind `gc.life-time`, in ms. 0 unless
-   * this store is the GC leader, and while an application other than TiDB manages the safe point.
+   * How far a transaction, a long-lived reader, a service safe point or failed runs hold the safe point back, in ms. 0
+   * unless this store is the GC leader, and while an application other than TiDB manages the safe point.
    */
   get lagMs(): number {
     const { clock, isGcLeader } = this.#deps
@@ -165,7 +166,7 @@ export class GcCoordinator {
 
   /** Runs GC once. Runs must not overlap. @throws errors of the PD client and of `resolveLocksBefore` */
   async run(lifeTimeMs = this.#options.lifeTimeMs): Promise<GcRunResult> {
-    const { placementDriver } = this.#deps
+    const { placementDriver, snapshots } = this.#deps
     const began = this.#options
     const keepsMore = () =>
       this.#options.lifeTimeMs > began.lifeTimeMs || (this.#options.isEnabled === false && began.isEnabled !== false)
@@ -183,16 +184,15 @@ export class GcCoordinator {
     if (expired <= current) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
 
     const { resolvedCount, oldestAliveStartTs } = await this.#resolveLocks(expired)
-    const target = belowTransaction(expired, await this.#deps.oldestSnapshotTs?.())
-    if (target <= current) {
-      this.#heldBackMs = 0
-      return { type: 'blocked', safePoint: current, blockedBy: 'gc.snapshot-idle-timeout' }
-    }
-
+    const target = belowTransaction(expired, await snapshots?.oldestInUse())
+    // Snapshots count as a delay only beyond their usual age.
+    const dueMs = Math.max(physicalMs(target), physicalMs(expired) - (snapshots?.usualAgeMs ?? 0))
     const candidate: bigint = belowTransaction(target, oldestAliveStartTs)
-    if (candidate <= current) this.#heldBackMs = physicalMs(target) - physicalMs(current)
-    if (candidate <= current)
-      return { type: 'blocked', safePoint: current, blockedBy: `transaction ${oldestAliveStartTs}` }
+    if (candidate <= current) {
+      this.#heldBackMs = dueMs - physicalMs(current)
+      const blockedBy = target <= current ? 'gc.snapshot-idle-timeout' : `transaction ${oldestAliveStartTs}`
+      return { type: 'blocked', safePoint: current, blockedBy }
+    }
 
     // Check again: an application may have taken over GC while the locks were being resolved, and the next steps
     // cannot be undone. A TiDB that registers after this check has written nothing at or before `target`.
@@ -201,7 +201,7 @@ export class GcCoordinator {
 
     const minServiceSafePoint = await this.#advanceGcWorker(candidate)
     const safePoint = minServiceSafePoint.safePoint < candidate ? minServiceSafePoint.safePoint : candidate
-    this.#heldBackMs = physicalMs(target) - physicalMs(safePoint)
+    this.#heldBackMs = dueMs - physicalMs(safePoint)
     if (safePoint <= current)
       return { type: 'blocked', safePoint: current, blockedBy: `service ${minServiceSafePoint.serviceId}` }
 

@@ -6,8 +6,9 @@ import {
   ownRecordPrefixes,
   type RecordFamily,
   restoreRecords,
+  snapshotUseRecords,
 } from '@stratakv/cluster-records'
-import { physicalMs } from '@stratakv/core'
+import { physicalMs, type Timestamp } from '@stratakv/core'
 import { encodeText } from '../persisted-values.ts'
 import { tidbServers } from '../tidb-servers.ts'
 import { type ClusterSurvey, formatSeconds } from './cluster-survey.ts'
@@ -62,7 +63,14 @@ function blockedGc(survey: ClusterSurvey): Diagnosis[] {
   const [lowest] = survey.pd.gc.serviceSafePoints().toSorted((left, right) => Number(left.safePoint - right.safePoint))
   const blockedBy = `GC is ${duration} behind gc.life-time, so old versions accumulate. It is blocked by`
   if (lowest === undefined || ['gc_worker', builtInGcServiceId].includes(lowest.serviceId)) {
-    const message = `${blockedBy} a long transaction or a failure, which the log of store ${storeIds[0]} names.`
+    const reader = blockingReader(survey, lowest?.safePoint)
+    if (reader !== undefined) {
+      const message = `${blockedBy} a client that has kept reading the snapshot of ${formatTime(reader.snapshotTs)} from ${survey.describe([reader.storeId])}.`
+      const advice =
+        'Make that client take new snapshots. GC goes on once the old one has been unused for gc.snapshot-idle-timeout, or has reached gc.snapshot-max-age. Lower either to go on sooner.'
+      return [{ type: 'gc-blocked', storeIds, message, advice }]
+    }
+    const message = `${blockedBy} a long transaction, a reader or a failure, which the log of store ${storeIds[0]} names.`
     const advice = 'List the oldest locks, and end their transactions.'
     return [{ type: 'gc-blocked', storeIds, message, advice, action: listLocks }]
   }
@@ -70,6 +78,13 @@ function blockedGc(survey: ClusterSurvey): Diagnosis[] {
   const advice = 'Restart that backup or change feed. If it need not resume, delete its safe point.'
   const path = `/gc/safepoint/${encodeURIComponent(lowest.serviceId)}`
   return [{ type: 'gc-blocked', storeIds, message, advice, action: { kind: 'pd-request', method: 'DELETE', path } }]
+}
+
+/** The snapshot in use that the safe point has stopped just below. */
+function blockingReader(survey: ClusterSurvey, safePoint: Timestamp | undefined) {
+  return readFamily(survey, snapshotUseRecords)
+    .flatMap(([storeId, periods]) => periods.map(({ oldestTs }) => ({ storeId, snapshotTs: oldestTs })))
+    .find(({ snapshotTs }) => snapshotTs - 1n === safePoint)
 }
 
 function abandonedGc({ pd }: ClusterSurvey): Diagnosis[] {

@@ -51,7 +51,7 @@ export function createCoordinator(
       logger,
       placementDriver: store.placementDriver,
       records: store.records,
-      oldestSnapshotTs: snapshots && (() => snapshots.oldestInUse()),
+      snapshots,
       // Exactly one store has the leader of the first region, so that store is chosen as the GC leader.
       isGcLeader: () => store.leaderRegions.some(({ startKey }) => startKey.length === 0),
       resolveLocksBefore: (safePoint, options) => {

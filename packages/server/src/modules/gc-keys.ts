@@ -21,11 +21,18 @@ export const gcKeys = {
       "Built-in GC keeps a snapshot of one of TiKV's own clients until it has not been used for this long, because TiKV never ends one by itself. While such a client runs transactions, old versions therefore use disk space for this long. With 0, only `gc.life-time` applies.",
     ),
   ),
+  'gc.snapshot-max-age': online(
+    duration(
+      '168h',
+      '1s',
+      "Built-in GC removes a snapshot of one of TiKV's own clients at this age, even if it is still in use. Its reads then fail. Not in TiKV.",
+    ),
+  ),
   'gc.blocked-threshold': online(
     duration(
       '1h',
       '1s',
-      'The health checks report GC as blocked if a transaction, a service safe point or failures hold the safe point this far behind `gc.life-time`.',
+      'The health checks report GC as blocked if a transaction, a service safe point or failures hold the safe point this far behind `gc.life-time`, or a reader this far beyond `gc.snapshot-idle-timeout`.',
     ),
   ),
   'storage.ttl-check-poll-interval': online(

@@ -97,6 +97,7 @@ function createSnapshotTracker({ config, defer }: GcContext, store: InternalStor
     clock,
     records,
     idleTimeoutMs: () => config.current['gc.snapshot-idle-timeout'],
+    maxAgeMs: () => config.current['gc.snapshot-max-age'],
     onError: (error) => pdLog.recordFailure('failed to record the snapshots in use', error),
   })
   defer(() => tracker.close())

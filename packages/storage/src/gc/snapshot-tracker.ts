@@ -1,5 +1,13 @@
 import { type SnapshotPeriod, snapshotUseRecords } from '@stratakv/cluster-records'
-import { type Clock, type ClusterRecords, maxTimestamp, type StoreId, type Timer, type Timestamp } from '@stratakv/core'
+import {
+  type Clock,
+  type ClusterRecords,
+  composeTimestamp,
+  maxTimestamp,
+  type StoreId,
+  type Timer,
+  type Timestamp,
+} from '@stratakv/core'
 
 /** Under steady load, a store writes its record about once per period. */
 const periodsPerTimeout = 24
@@ -12,6 +20,8 @@ export interface SnapshotTrackerDeps {
   readonly records: ClusterRecords
   /** Returns `gc.snapshot-idle-timeout`. 0 turns the tracking off. */
   idleTimeoutMs(): number
+  /** Returns `gc.snapshot-max-age`. */
+  maxAgeMs(): number
   /** Called when the record could not be saved. The tracker retries. */
   onError(error: unknown): void
 }
@@ -19,7 +29,7 @@ export interface SnapshotTrackerDeps {
 /**
  * Records in PD which snapshots are in use, so that built-in GC keeps them. This is for programs that were written for
  * TiKV, where nothing is collected until they ask for it. The protocol has no call that ends a snapshot, so one counts as
- * in use until it has been idle for a timeout.
+ * in use until it has been idle for a timeout, or has reached a maximum age.
  */
 export class SnapshotTracker {
   readonly #deps: SnapshotTrackerDeps
@@ -47,11 +57,23 @@ export class SnapshotTracker {
     this.#timer ??= this.#deps.clock.after(saveDelayMs, () => void this.#flush())
   }
 
-  /** The oldest snapshot that is in use on any store, or `maxTimestamp`. @throws if PD fails or a record is malformed */
+  /** The age up to which a snapshot is kept even if it was used only at its start. An older one has a long-lived reader. */
+  get usualAgeMs(): number {
+    return this.#deps.idleTimeoutMs() * (1 + 1 / periodsPerTimeout)
+  }
+
+  /**
+   * The oldest snapshot that is in use on any store, or `maxTimestamp`. One beyond the maximum age counts as having that
+   * age, because it hides the other snapshots of its periods.
+   * @throws if PD fails or a record is malformed
+   */
   async oldestInUse(): Promise<Timestamp> {
-    if (this.#deps.idleTimeoutMs() === 0) return maxTimestamp
-    const byStore = await snapshotUseRecords.readAll(this.#deps.records)
-    return oldestOf(this.#recent([...byStore.values()].flat()))
+    const { clock, records, idleTimeoutMs, maxAgeMs } = this.#deps
+    if (idleTimeoutMs() === 0) return maxTimestamp
+    const byStore = await snapshotUseRecords.readAll(records)
+    const oldestTs = oldestOf(this.#recent([...byStore.values()].flat()))
+    const limitTs: bigint = composeTimestamp(Math.max(0, Math.floor(clock.unixMs() - maxAgeMs())), 0)
+    return oldestTs > limitTs ? oldestTs : limitTs
   }
 
   close(): void {

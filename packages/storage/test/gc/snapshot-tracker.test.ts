@@ -1,5 +1,5 @@
 import { MalformedRecordError, snapshotUseRecords } from '@stratakv/cluster-records'
-import { maxTimestamp } from '@stratakv/core'
+import { composeTimestamp, maxTimestamp } from '@stratakv/core'
 import { createMemoryClusterRecords } from '@stratakv/memory'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { expect, it, vi } from 'vitest'
@@ -7,17 +7,17 @@ import { SnapshotTracker } from '../../src/gc/snapshot-tracker.ts'
 
 const hour = 3_600_000
 
-function setUp() {
+function setUp({ maxAgeMs = Number.MAX_SAFE_INTEGER } = {}) {
   const [clock, records] = [simulatedClock(), createMemoryClusterRecords()]
   const onError = vi.fn()
   const open = (storeId: number) =>
-    new SnapshotTracker({ storeId, clock, records, onError, idleTimeoutMs: () => 24 * hour })
+    new SnapshotTracker({ storeId, clock, records, onError, idleTimeoutMs: () => 24 * hour, maxAgeMs: () => maxAgeMs })
   const pass = async (ms: number) => {
     await clock.advance(500)
     await flushPromises()
     await clock.advance(ms - 500)
   }
-  return { records, open, pass, onError, replace: vi.spyOn(records, 'replace') }
+  return { clock, records, open, pass, onError, replace: vi.spyOn(records, 'replace') }
 }
 
 it('keeps a snapshot for as long as it is used and a timeout more, across stores and restarts', async () => {
@@ -37,6 +37,20 @@ it('keeps a snapshot for as long as it is used and a timeout more, across stores
   expect(await leader.oldestInUse()).toBe(1000n)
   await pass(23 * hour)
   expect(await leader.oldestInUse()).toBe(maxTimestamp)
+})
+
+it('keeps no snapshot beyond the maximum age, however recently it was used', async () => {
+  const { clock, open, pass } = setUp({ maxAgeMs: 30 * hour })
+  const tracker = open(1)
+  const takenMs = clock.unixMs()
+  const snapshotTs = composeTimestamp(takenMs, 0)
+  tracker.use(snapshotTs)
+  await pass(20 * hour)
+  expect(await tracker.oldestInUse()).toBe(snapshotTs)
+
+  tracker.use(snapshotTs)
+  await pass(20 * hour)
+  expect(await tracker.oldestInUse()).toBe(composeTimestamp(takenMs + 10 * hour, 0))
 })
 
 it('writes about once an hour under steady load, and retries a failed write', async () => {
