@@ -1,10 +1,11 @@
-import { readdirSync, renameSync, rmSync, statSync } from 'node:fs'
+import { close, closeSync, constants, fstatSync, mkdirSync, open, openSync } from 'node:fs'
+import { readdir, rename, rm } from 'node:fs/promises'
 import { basename, dirname, extname, join } from 'node:path'
+import { promisify } from 'node:util'
 import type { LogFileOptions } from '@stratakv/core'
 import { type Clock, StrataError } from '@stratakv/core'
 import { errorMessage } from '@stratakv/core/internal'
-import type pino from 'pino'
-import { loadPino } from '../commonjs.cjs'
+import { type LogOutput, type LogOutputDeps, type LogTarget, QueuedOutput } from './log-output.ts'
 
 /** The log file cannot be opened. */
 export class LogFileError extends StrataError {
@@ -17,83 +18,83 @@ export class LogFileError extends StrataError {
   }
 }
 
-/** A destination for log lines. */
-export interface LogOutput {
-  /** Writes the line synchronously. Never throws: a line that cannot be written is dropped. */
-  write(line: string): void
-}
-
-/**
- * Maximum number of buffered characters. After a failed write, lines are buffered, and writing them is retried when the
- * next line is logged. Lines that would exceed this limit are dropped.
- */
-const maxBufferedChars = 64 * 1024
 const dayMs = 86_400_000
-
-type Destination = ReturnType<typeof pino.destination>
-
-/** Synchronous, so that nothing is lost when the process exits. */
-function openDestination(
-  target: { readonly fd: number } | { readonly dest: string; readonly mkdir: true },
-): Destination {
-  const destination = loadPino().destination({ ...target, sync: true, maxLength: maxBufferedChars })
-  destination.on('error', () => {})
-  return destination
-}
-
-/** Writes to an open file descriptor, such as that of standard error. */
-export function createFdOutput(fd: number): LogOutput {
-  return openDestination({ fd })
-}
+const openAsync = promisify(open)
 
 /**
  * Writes to a file and rotates it by size, as TiKV does: `tikv.log` is renamed to `tikv-2026-11-25T22-28-14.123.log`
- * (UTC) and a new `tikv.log` is created. The actively maintained log rotation libraries are unsuitable: some write
- * asynchronously and lose the last lines in a crash, and others put a sequence number in the name of the active file,
+ * (UTC) and a new `tikv.log` is created. The actively maintained log rotation libraries are unsuitable: some block or
+ * buffer without limit, and others put a sequence number in the name of the active file,
  * which breaks `tail -F`.
  *
  * @throws LogFileError
  */
 export function createRotatingOutput(
-  { clock }: { readonly clock: Clock },
+  deps: LogOutputDeps,
   options: LogFileOptions & { readonly configKey?: string },
-): LogOutput & { close(): void } {
-  const { path, maxSizeBytes } = options
-  let destination: Destination
-  let sizeBytes: number
+): LogOutput & { close(): Promise<void> } {
+  let file: RotatingFile
   try {
-    destination = openDestination({ dest: path, mkdir: true })
-    sizeBytes = statSync(path).size
+    file = new RotatingFile(deps.clock, options)
   } catch (cause) {
-    throw new LogFileError(path, { cause }, options.configKey)
+    throw new LogFileError(options.path, { cause }, options.configKey)
   }
-  /** Timestamp in the name of the last rotated file. The next one is always later, so names never collide. */
-  let lastRotationMs = 0
-
-  const rotate = () => {
-    lastRotationMs = Math.max(clock.unixMs(), lastRotationMs + 1)
-    try {
-      renameSync(path, backupPath(path, lastRotationMs))
-      const next = openDestination({ dest: path, mkdir: true })
-      destination.flushSync()
-      destination.destroy()
-      destination = next
-      sizeBytes = 0
-      removeOldBackups(options, clock.unixMs())
-    } catch {
-      // Keep writing to the old file, even if it was already renamed, and retry after another `maxSizeBytes`.
-      sizeBytes = 0
-    }
-  }
-
+  const output = new QueuedOutput(deps, file)
+  let closing: Promise<void> | undefined
   return {
-    write(line) {
-      const lineBytes = Buffer.byteLength(line)
-      if (maxSizeBytes > 0 && sizeBytes > 0 && sizeBytes + lineBytes > maxSizeBytes) rotate()
-      sizeBytes += lineBytes
-      destination.write(line)
-    },
-    close: () => destination.destroy(),
+    write: (line) => output.write(line),
+    flush: () => output.flush(),
+    close: () => (closing ??= output.close().then(() => close(file.fd, () => {}))),
+  }
+}
+
+class RotatingFile implements LogTarget {
+  fd: number
+  readonly #clock: Clock
+  readonly #options: LogFileOptions
+  #sizeBytes: number
+  /** Timestamp in the name of the last rotated file. The next one is always later, so names never collide. */
+  #lastRotationMs = 0
+
+  constructor(clock: Clock, options: LogFileOptions) {
+    this.#clock = clock
+    this.#options = options
+    mkdirSync(dirname(options.path), { recursive: true })
+    // The first call waits for the reader of a FIFO, without which the second would fail.
+    const blocking = openSync(options.path, 'a')
+    try {
+      this.fd = openSync(options.path, constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK)
+    } finally {
+      closeSync(blocking)
+    }
+    this.#sizeBytes = fstatSync(this.fd).size
+  }
+
+  async makeRoom(bytes: number): Promise<number> {
+    const maxBytes = this.#options.maxSizeBytes || Number.POSITIVE_INFINITY
+    if (this.#sizeBytes > 0 && this.#sizeBytes + bytes > maxBytes) {
+      // After a failure, the old file stays in use even if it was renamed, for another `maxSizeBytes`.
+      await this.#rotate().catch(() => {})
+      this.#sizeBytes = 0
+    }
+    return maxBytes - this.#sizeBytes
+  }
+
+  onWritten(bytes: number): void {
+    this.#sizeBytes += bytes
+  }
+
+  async #rotate(): Promise<void> {
+    const { path } = this.#options
+    this.#lastRotationMs = Math.max(this.#clock.unixMs(), this.#lastRotationMs + 1)
+    await rename(path, backupPath(path, this.#lastRotationMs))
+    const previous = this.fd
+    this.fd = await openAsync(path, 'a')
+    close(previous, () => {})
+
+    const directory = dirname(path)
+    for (const name of expiredBackups(await readdir(directory), this.#options, this.#clock.unixMs()))
+      await rm(join(directory, name), { force: true })
   }
 }
 
@@ -133,10 +134,4 @@ export function expiredBackups(
         (maxDays > 0 && parseFileTimestamp(stamp) < unixMs - maxDays * dayMs),
     )
     .map(({ name }) => name)
-}
-
-function removeOldBackups(options: LogFileOptions, unixMs: number): void {
-  const directory = dirname(options.path)
-  for (const name of expiredBackups(readdirSync(directory), options, unixMs))
-    rmSync(join(directory, name), { force: true })
 }

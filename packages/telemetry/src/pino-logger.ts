@@ -1,29 +1,35 @@
 import type { Clock, LogFields, LogFileOptions, Logger, LogLevel } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { loadPino } from '../commonjs.cjs'
-import { createFdOutput, createRotatingOutput, type LogOutput } from './log-file.ts'
+import { createRotatingOutput } from './log-file.ts'
 import { formatLogTime, formatTextLine } from './log-line.ts'
+import { type LogOutput, QueuedOutput } from './log-output.ts'
 
 export interface LogOptions {
   readonly level: LogLevel
   /** TiKV's text lines, or TiKV's JSON with one object on each line. */
   readonly format: 'text' | 'json'
-  /** A file descriptor, or a file that is rotated by size. */
+  /** A file descriptor, or a file that is rotated by size. A pipe other than standard output or error must be non-blocking. */
   readonly output: { readonly fd: number } | LogFileOptions
 }
 
 const validLevel = is.oneOf('debug', 'info', 'warn', 'error', 'fatal')
 
 /**
- * Creates a pino logger that writes TiKV's log formats, so that TiKV's log tools can parse them. Writes are
- * synchronous, so nothing is lost on exit. Lines that cannot be written, for example on a full disk, are dropped,
- * because logging must not stop the node.
+ * Creates a pino logger that writes TiKV's log formats, so that TiKV's log tools can parse them. Logging never
+ * blocks. While the destination is stuck, the newest 1 MiB of lines wait. Older ones are dropped, as are those that a full
+ * disk rejects, and a later line gives their number. Waiting lines are written when the process exits.
+ * `flush` resolves when a file has all lines.
  *
  * @throws LogFileError
  */
-export function pinoLogger(deps: { readonly clock: Clock }, options: LogOptions): Logger {
+export function pinoLogger(deps: { readonly clock: Clock }, options: LogOptions): Logger & { flush(): Promise<void> } {
   const { clock } = deps
-  const output = 'fd' in options.output ? createFdOutput(options.output.fd) : createRotatingOutput(deps, options.output)
+  const outputDeps = { clock, onDropped: (count: number) => logAt('error')('log lines were dropped', { count }) }
+  const output =
+    'fd' in options.output
+      ? new QueuedOutput(outputDeps, options.output)
+      : createRotatingOutput(outputDeps, options.output)
   const log = loadPino()(
     {
       level: options.level,
@@ -41,6 +47,7 @@ export function pinoLogger(deps: { readonly clock: Clock }, options: LogOptions)
     info: logAt('info'),
     warn: logAt('warn'),
     error: logAt('error'),
+    flush: () => output.flush(),
     setLevel: (level) => {
       checkArgument('level', level, validLevel)
       log.level = level
@@ -55,7 +62,7 @@ function stringifyBigints(fields: LogFields): LogFields {
   )
 }
 
-function textOutput(output: LogOutput): LogOutput {
+function textOutput(output: LogOutput): Pick<LogOutput, 'write'> {
   return {
     write(line) {
       const { level, time, component, message, ...fields } = JSON.parse(line)

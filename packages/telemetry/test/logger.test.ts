@@ -20,21 +20,23 @@ const clock = simulatedClock({ unixMs: startMs })
 const timePattern = String.raw`\d{4}/\d\d/\d\d \d\d:\d\d:\d\d\.\d{3} [+-]\d\d:\d\d`
 
 describe('pinoLogger', () => {
-  it('names the innermost component', () => {
+  it('names the innermost component', async () => {
     const path = join(directory, 'log')
     const fd = openSync(path, 'w')
     const logger = pinoLogger({ clock }, { level: 'info', format: 'text', output: { fd } })
     withComponent(withComponent(logger, 'raftstore'), 'gc').info('done', { keys: 1 })
+    await logger.flush()
     closeSync(fd)
     expect(readFileSync(path, 'utf8')).toMatch(/ \[INFO\] \[gc\] \[done\] \[keys=1\]\n$/)
   })
 
-  it.each(['json', 'text'] as const)("has written TiKV's line when the call returns (%s)", async (format) => {
+  it.each(['json', 'text'] as const)("writes TiKV's line (%s)", async (format) => {
     const path = join(directory, 'log')
     const fd = openSync(path, 'w')
     const logger = pinoLogger({ clock }, { level: 'info', format, output: { fd } })
     logger.debug('below the level')
     logger.warn('low on space', { availableBytes: 7, clusterId: 7301584293846253569n, path: '/srv/a b' })
+    await logger.flush()
     const line = readFileSync(path, 'utf8')
     expect(line).toMatch(
       format === 'json'
@@ -93,20 +95,26 @@ describe('a log file', () => {
         output: { path: path(), maxSizeBytes: 0, maxDays: 0, maxBackupCount: 0, ...limits },
       },
     )
+  /** Logs the messages with a new logger, as after a restart. */
+  async function logOnce(limits: Parameters<typeof fileLogger>[0], ...messages: string[]): Promise<void> {
+    const logger = fileLogger(limits)
+    for (const message of messages) logger.info(message)
+    await logger.flush()
+  }
+  const numbered = (count: number) => Array.from({ length: count }, (_, index) => `line ${index}`)
   const lines = (name: string) =>
     readFileSync(join(directory, 'logs', name), 'utf8')
       .trimEnd()
       .split('\n')
 
-  it('is created with its directory, and appended to after a restart', () => {
-    fileLogger({}).info('first')
-    fileLogger({}).info('second')
+  it('is created with its directory, and appended to after a restart', async () => {
+    await logOnce({}, 'first')
+    await logOnce({}, 'second')
     expect(lines('tikv.log')).toHaveLength(2)
   })
 
-  it('is rotated with a timestamp before it exceeds its size, without losing or splitting lines', () => {
-    const logger = fileLogger({ maxSizeBytes: 300 })
-    for (let index = 0; index < 40; index++) logger.info(`line ${index}`)
+  it('is rotated with a timestamp before it exceeds its size, without losing or splitting lines', async () => {
+    await logOnce({ maxSizeBytes: 300 }, ...numbered(40))
     const names = readdirSync(join(directory, 'logs'))
     expect(names.length).toBeGreaterThan(5)
     for (const name of names) expect(name).toMatch(/^tikv(-2026-11-25T22-28-14\.\d{3})?\.log$/)
@@ -114,34 +122,36 @@ describe('a log file', () => {
       .sort((left, right) => (left === 'tikv.log' ? 1 : right === 'tikv.log' ? -1 : left < right ? -1 : 1))
       .flatMap(lines)
       .map((line) => /line \d+/.exec(line)![0])
-    expect(logged).toEqual(Array.from({ length: 40 }, (_, index) => `line ${index}`))
+    expect(logged).toEqual(numbered(40))
   })
 
-  it('counts the bytes of an earlier run, and writes an oversized line whole', () => {
-    fileLogger({ maxSizeBytes: 300 }).info('x'.repeat(1000))
-    fileLogger({ maxSizeBytes: 300 }).info('next')
+  it('counts the bytes of an earlier run, and writes an oversized line whole', async () => {
+    await logOnce({ maxSizeBytes: 300 }, 'x'.repeat(1000))
+    await logOnce({ maxSizeBytes: 300 }, 'next')
     expect(lines('tikv.log')).toHaveLength(1)
     expect(readdirSync(join(directory, 'logs'))).toHaveLength(2)
   })
 
-  it('keeps at most the configured number of backups', () => {
-    const logger = fileLogger({ maxSizeBytes: 200, maxBackupCount: 2 })
-    for (let index = 0; index < 20; index++) logger.info(`line ${index}`)
+  it('keeps at most the configured number of backups', async () => {
+    await logOnce({ maxSizeBytes: 200, maxBackupCount: 2 }, ...numbered(20))
     expect(readdirSync(join(directory, 'logs'))).toHaveLength(3)
   })
 
-  it('keeps logging when rotation fails, and rotates again once it can', () => {
+  it('keeps logging when rotation fails, and rotates again once it can', async () => {
     const logger = fileLogger({ maxSizeBytes: 200 })
     logger.info('first')
+    await logger.flush()
     const [logs, moved] = [join(directory, 'logs'), join(directory, 'moved')]
     renameSync(logs, moved)
     // A file has replaced the directory, so the log can be neither renamed nor recreated.
     writeFileSync(logs, '')
     for (let index = 0; index < 10; index++) logger.info(`line ${index}`)
+    await logger.flush()
     expect(readFileSync(join(moved, 'tikv.log'), 'utf8').trimEnd().split('\n')).toHaveLength(11)
     rmSync(logs)
     renameSync(moved, logs)
     for (let index = 10; index < 20; index++) logger.info(`line ${index}`)
+    await logger.flush()
     expect(readdirSync(logs).flatMap(lines)).toHaveLength(21)
     expect(readdirSync(logs).length).toBeGreaterThan(2)
   })

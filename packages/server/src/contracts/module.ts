@@ -227,7 +227,7 @@ export interface ModuleContext<Keys extends ConfigKeys = ConfigKeys> extends Nod
   disableExtensions(): void
   /**
    * Opens a log file with rotation on the operating system's file system. The node closes it.
-   * @returns a function that appends text synchronously, and drops what it cannot write
+   * @returns a function that appends text without blocking. What it cannot write is dropped, and counted in the node's log
    * @throws SERVER_LOG_FILE, whose message starts with `configKey`
    */
   openLogFile(options: LogFileOptions & { readonly configKey: string }): (text: string) => void

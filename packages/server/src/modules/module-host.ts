@@ -390,7 +390,9 @@ export class ModuleHost {
       },
       openLogFile: (options) => {
         checkArgument(`${owner}: options`, options, logFileCheck)
-        const output = createRotatingOutput(this.#deps, options)
+        const { clock, logger } = this.#deps
+        const onDropped = (count: number) => logger.error('log lines were dropped', { path: options.path, count })
+        const output = createRotatingOutput({ clock, onDropped }, options)
         defer(() => output.close())
         return (text) => output.write(text)
       },
