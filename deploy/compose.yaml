@@ -14,6 +14,8 @@ x-node: &node
   ulimits:
     nofile: 65536
   read_only: true
+  # For `stratakv doctor --data-dir` and `stratakv recover`.
+  tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
 

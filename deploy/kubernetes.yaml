@@ -104,6 +104,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          # /ready waits until the cluster can do without another pod. Only this keeps a rolling update from going on.
           readinessProbe:
             httpGet: { path: /ready, port: status }
             periodSeconds: 10
@@ -128,6 +129,10 @@ spec:
               drop: [ALL]
           volumeMounts:
             - { name: data, mountPath: /data }
+            # For `stratakv doctor --data-dir` and `stratakv recover`.
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        - { name: tmp, emptyDir: {} }
   volumeClaimTemplates:
     - metadata:
         name: data

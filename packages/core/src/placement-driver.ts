@@ -102,6 +102,9 @@ export interface StoreStats {
   readonly gcBlockedMs?: number
   /** The store rejects new data when it has less free space than this. Default: 0. */
   readonly reserveBytes?: number
+  /** How often the store has restarted within the last hour, and how often after a crash or failure. Default: 0. */
+  readonly restartCount?: number
+  readonly crashCount?: number
   /** True in the last heartbeat of a store that a failure has stopped. */
   readonly hasFailed?: boolean
   /** With `hasFailed`, the code of the error at the root of the failure, such as `ENGINE_CORRUPTION`, if it has one. */

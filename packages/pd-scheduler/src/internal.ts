@@ -27,7 +27,7 @@ export {
 export { isLabelKey, isLabelValue } from './pd-option.ts'
 export { defaultRule, matchesLabelConstraints } from './placement/placement-rule.ts'
 export { RangeIndex } from './placement/range-index.ts'
-export { noRegionLabels, type RegionLabelRule } from './placement/region-label.ts'
+export { isSchedulingDenied, noRegionLabels, type RegionLabelRule } from './placement/region-label.ts'
 export { readRegionLabelRule, regionLabelRuleJson } from './placement/region-label-format.ts'
 export {
   groupJson,
@@ -47,6 +47,14 @@ export { type RegionHeartbeatResult, RegionsInfo, validateRegionHeartbeat } from
 export type { ScheduleResult, SchedulerInstance, SchedulerSettings, SchedulerType } from './scheduler.ts'
 export { findBuiltInType, schedulerTypes, unsupportedSchedulerTypes } from './schedulers/scheduler-types.ts'
 export { isClearlySlower, type Slowness, SlowStoreDetector, slowScores } from './slow-store-detector.ts'
-export { countLocations, isLowOnSpace, leaderCandidates } from './store-filters.ts'
+export {
+  canBeLeaderTarget,
+  countLocations,
+  distinctScore,
+  filterTargetStore,
+  isIsolated,
+  isLowOnSpace,
+  leaderCandidates,
+} from './store-filters.ts'
 export { StoreLimits, type StoreLimitType, storeLimitCost } from './store-limit.ts'
 export { StoreStability } from './store-stability.ts'

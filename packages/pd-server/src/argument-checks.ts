@@ -39,6 +39,8 @@ export const isStoreStats = is.having<StoreStats>({
   heartbeatIntervalMs: is.optional(isFiniteNumber),
   resolvedTsStalledMs: is.optional(isFiniteNumber),
   gcBlockedMs: is.optional(isFiniteNumber),
+  restartCount: optionalNumber,
+  crashCount: optionalNumber,
   reserveBytes: optionalNumber,
   hasFailed: is.optional(is.boolean),
   failureCode: is.optional(is.string),

@@ -2,6 +2,7 @@ import { ClusterSurvey } from './health/cluster-survey.ts'
 import { checkData } from './health/data-checks.ts'
 import { checkNodes } from './health/node-checks.ts'
 import { type ClusterProblem, type Diagnosis, type ProblemAction, problemTypes } from './health/problem.ts'
+import { checkProgress } from './health/progress-checks.ts'
 import { checkRegions } from './health/region-checks.ts'
 import { checkScheduling } from './health/scheduling-checks.ts'
 import { checkSlowDisks } from './health/slow-disk-checks.ts'
@@ -14,12 +15,15 @@ const typeOrder: readonly string[] = Object.keys(problemTypes)
  * Finds the problems of the cluster, most severe first. This is the only definition of its health: `doctor`,
  * `pd status`, the dashboard, `/ready` and the alert rules all show the result.
  *
+ * The verdict rests on properties that are checked directly, whatever breaks them: every region survives the loss of any
+ * one node, nodes stay up, and repair, balancing and GC make progress. The other checks name known causes, or warn earlier.
+ *
  * It reads only what PD has in memory, and time only from PD's clock. It scans all regions if a store is down or
  * replicas lag or are missing, and with custom placement rules.
  */
 export function findClusterProblems(pd: EmbeddedPlacementDriver): ClusterProblem[] {
   const survey = new ClusterSurvey(pd)
-  return [checkNodes, checkSlowDisks, checkRegions, checkScheduling, checkData]
+  return [checkNodes, checkSlowDisks, checkRegions, checkProgress, checkScheduling, checkData]
     .flatMap((check) => check(survey))
     .sort((left, right) => typeOrder.indexOf(left.type) - typeOrder.indexOf(right.type))
     .map((diagnosis) => toProblem(diagnosis, pd.clientUrls[0] ?? ''))

@@ -124,6 +124,9 @@ export class ClusterRegistry {
    */
   async putStore(store: StoreMeta): Promise<void> {
     this.checkBootstrapped()
+    // The removal record outlives a tombstone that has been purged.
+    if (this.stores.get(store.id) === undefined && this.#deps.etcd.get(removalKey(store.id)) !== undefined)
+      throw storeTombstoneError(store.id)
     const meta = this.stores.validatePut(store, this.#version, this.#deps.servingTime.elapsedMs())
     this.#checkLabels(meta)
     const lowest = this.stores.lowestVersion(meta)

@@ -53,11 +53,20 @@ import { isExactObject, isId, isIds, isNonNegative, isStoreLimitType, isStoreSta
 import { ClusterRegistry } from './cluster-registry.ts'
 import { ClusterResolvedTs } from './cluster-resolved-ts.ts'
 import { compareVersions, defaultVersion, parseVersion } from './cluster-version.ts'
-import { invalidCountError, invalidTimestampError, invalidVersionError, unknownRegionError } from './errors.ts'
+import {
+  invalidCountError,
+  invalidStoreError,
+  invalidTimestampError,
+  invalidVersionError,
+  unknownRegionError,
+} from './errors.ts'
 import { EtcdKv } from './etcd-kv.ts'
 import { etcdRecords } from './etcd-records.ts'
 import { GcSafePoints, neverExpires } from './gc-safe-points.ts'
+import { ClusterSurvey } from './health/cluster-survey.ts'
 import { HealthHistory } from './health/health-history.ts'
+import { measureWork } from './health/progress-checks.ts'
+import { ProgressTracker } from './health/progress-tracker.ts'
 import { IdAllocator } from './id-allocator.ts'
 import {
   defaultKeyVisualizerOptions,
@@ -171,6 +180,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   readonly servingTime: ServingTime
   /** @internal */
   readonly health = new HealthHistory()
+  /** @internal */
+  readonly progress = new ProgressTracker()
   /** Takes serving times. */
   readonly slowStores = new SlowStoreDetector()
   /** The members of PD, including this one. @internal */
@@ -438,11 +449,21 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * Sets a store offline. It becomes a tombstone once every region has reported that it has no peer there, and the
    * store, if it is reachable, reports none either. Resolves when the change is durable. Idempotent for an offline store.
    * @param options.force marks the store as physically destroyed: it is removed even if fewer than `max-replicas`
-   * stores remain, it cannot return to the `up` state, and a new store may reuse its address.
+   * stores remain, it cannot return to the `up` state, and a new store may reuse its address. That is refused for
+   * a running store while another is down, because it is then most likely the wrong ID.
    * @throws PD_NOT_BOOTSTRAPPED, PD_STORE_NOT_FOUND, PD_STORE_TOMBSTONE, PD_STORE_DESTROYED, PD_INVALID_STORE
    */
   async removeStore(id: StoreId, options: { readonly force: boolean }): Promise<void> {
-    return this.#runSerialized(() => this.#cluster.removeStore(id, options))
+    return this.#runSerialized(() => {
+      const survey = new ClusterSurvey(this)
+      const down = survey.down.filter(({ meta }) => meta.state === 'up').map(({ meta }) => meta.id)
+      if (options.force && survey.isUp(id) && this.storeRecord(id)!.stats !== undefined && down.length > 0)
+        throw invalidStoreError(
+          id,
+          `it is running, while ${survey.describe(down)} is down. Check the ID, or stop it first`,
+        )
+      return this.#cluster.removeStore(id, options)
+    })
   }
 
   /** Why `removeStore` without `force` would refuse the store; `undefined` if it would not. @internal */
@@ -574,6 +595,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
         : [],
     )
     this.slowStores.observe(reporting, servingMs)
+    if (this.progress.isDue(servingMs)) this.progress.sample(measureWork(new ClusterSurvey(this)), servingMs)
 
     // Check all offline stores on any store's heartbeat, because a dead store sends no heartbeats itself.
     if (this.#cluster.emptyOfflineStores().length + this.#cluster.unrecordedTombstones().length > 0)

@@ -50,11 +50,11 @@ it('a region whose leader cannot reach a new PD has not lost its quorum', async 
 })
 
 /** A PD with one region on the first three stores. Time passes in heartbeats, whose content the tests change. */
-async function cluster(storeCount = 3) {
+async function cluster(storeCount = 3, { replicaCount = 3 } = {}) {
   const sample = await sampleDriver()
   onTestFinished(() => sample.pd.close())
   const ids = Array.from({ length: storeCount }, (_, index) => index + 1)
-  const only = region(2, wholeRange, { stores: ids.slice(0, 3), confVer: 3 })
+  const only = region(2, wholeRange, { stores: ids.slice(0, replicaCount), confVer: 3 })
   await sample.pd.bootstrap(storeMeta(1), region(2, wholeRange))
   for (const id of ids) await sample.pd.putStore(storeMeta(id))
 
@@ -62,6 +62,7 @@ async function cluster(storeCount = 3) {
     sample,
     peers: only.peers,
     silent: [] as number[],
+    reportsRegion: true,
     stats: {} as Record<number, Partial<StoreStats>>,
     region: {} as Partial<RegionHeartbeat>,
     async pass(seconds: number) {
@@ -69,7 +70,7 @@ async function cluster(storeCount = 3) {
         await sample.clock.advance(10_000)
         for (const id of ids.filter((each) => !it.silent.includes(each)))
           await sample.pd.storeHeartbeat({ ...stats(id), release: '1.0.0', ...it.stats[id] })
-        await sample.pd.regionHeartbeat(report(only, it.region))
+        if (it.reportsRegion) await sample.pd.regionHeartbeat(report(only, it.region))
       }
     },
     types: () => findClusterProblems(sample.pd).map(({ type }) => type),
@@ -88,6 +89,8 @@ async function cluster(storeCount = 3) {
   await it.pass(10)
   return it
 }
+
+type Cluster = Awaited<ReturnType<typeof cluster>>
 
 it.each([1, 3, 4])('finds nothing in a healthy cluster of %s, also after a restart of PD', async (storeCount) => {
   const { pass, types, sample } = await cluster(storeCount)
@@ -207,19 +210,146 @@ describe('links', () => {
     await it.pass(30)
     expect(it.types()).toEqual([])
   })
+})
 
-  it('accepts a single replica on two machines', async () => {
-    const { request, types } = await cluster(2)
-    await request('POST', '/config', { 'max-replicas': 1 })
-    expect(types()).toEqual([])
+describe('a region that does not survive the loss of one node', () => {
+  const type = 'single-point-of-failure'
+
+  /** A cluster whose only region has stayed on the first store. */
+  async function unreplicated(storeCount: number, configure: (it: Cluster) => Promise<unknown>) {
+    const it = await cluster(storeCount, { replicaCount: 1 })
+    await configure(it)
+    await it.pass(30)
+    return it
+  }
+
+  it('is reported with the request that raises max-replicas', async () => {
+    const it = await unreplicated(3, ({ request }) => request('POST', '/config', { 'max-replicas': 1 }))
+    expect(it.types()).toEqual([type])
+    await it.follow(type)
+    expect(it.sample.pd.placement.maxReplicas).toBe(3)
+    expect(it.problem(type).advice.action).toEqual({ kind: 'wait' })
   })
 
-  it('names a rule that leaves a key range with one voter', async () => {
-    const { request, problem } = await cluster()
+  it('calls for a third machine if there are two', async () => {
+    const it = await unreplicated(2, ({ request }) => request('POST', '/config', { 'max-replicas': 1 }))
+    expect(it.problem(type).advice.action).toEqual({ kind: 'add-store' })
+  })
+
+  it('names a rule that asks for one voter', async () => {
     const rule = { group_id: 'pd', id: 'few', index: 1, override: true, role: 'voter', count: 1 }
-    await request('POST', '/config/rule', { ...rule, start_key: '6100000000000000f8', end_key: '6200000000000000f8' })
-    expect(problem('replica-count-low').message).toContain('1 voter from the placement rules (pd/few)')
+    const it = await unreplicated(3, ({ request }) => request('POST', '/config/rule', rule))
+    expect(it.problem(type).advice.text).toContain('(pd/few) ask for 1 voter')
   })
+
+  it('names labels that were copied to all machines', async () => {
+    const it = await unreplicated(3, async ({ request }) => {
+      for (const id of [1, 2, 3]) await request('POST', `/store/${id}/label`, { zone: 'a', host: 'h' })
+      await request('POST', '/config', { 'location-labels': 'zone,host', 'isolation-level': 'zone' })
+    })
+    expect(it.types()).toEqual(['under-replicated', type])
+    expect(it.problem(type).advice.text).toContain('The labels zone=a are the same on store 1')
+  })
+
+  it('is reported if two of its three replicas are on one machine', async () => {
+    const it = await cluster()
+    for (const id of [1, 2]) await it.request('POST', `/store/${id}/label`, { host: 'h' })
+    await it.pass(30)
+    expect(it.problem(type).message).toContain('no quorum without store 1 (store1:20160), store 2')
+  })
+
+  it('is accepted on a single machine with several stores', async () => {
+    const it = await unreplicated(3, async ({ sample, request }) => {
+      const labels = [{ key: 'host', value: 'h' }]
+      for (const id of [1, 2, 3]) await sample.pd.putStore({ ...storeMeta(id), address: `h:2016${id}`, labels })
+      await request('POST', '/config', { 'location-labels': 'host', 'isolation-level': 'host' })
+    })
+    expect(it.types()).toEqual([])
+  })
+
+  it('does not advise to wait for a repair that is switched off', async () => {
+    const it = await unreplicated(3, ({ request }) => request('POST', '/config', { 'replica-schedule-limit': 0 }))
+    expect(it.problem('under-replicated').advice.text).toContain('replica-schedule-limit is 0')
+    expect(it.problem(type).advice.action.kind).toBe('pd-request')
+  })
+})
+
+describe('work without progress', () => {
+  it('is reported after three minutes of a repair, although no cause is known', async () => {
+    const it = await cluster(3, { replicaCount: 1 })
+    await it.pass(180)
+    expect(it.types()).not.toContain('repair-stalled')
+    await it.pass(30)
+    expect(it.problem('repair-stalled').advice.text).toContain('No setting explains it')
+    expect(it.problem('under-replicated').advice.action).toEqual({ kind: 'inspect' })
+  })
+
+  /** Store 1 leads 30 regions, and hands over `leadersPerMinute` of them. */
+  async function unbalanced(leadersPerMinute: number) {
+    const it = await cluster()
+    const regions = Array.from({ length: 30 }, (_, index) => {
+      const range = [index === 0 ? '' : `k${100 + index}`, index === 29 ? '' : `k${101 + index}`] as const
+      return region(100 + 10 * index, range, { stores: [1, 2, 3], confVer: 3, version: 2 })
+    })
+    it.reportsRegion = false
+    await it.request('DELETE', '/schedulers/balance-leader-scheduler')
+    for (let minute = 0; minute < 4; minute++) {
+      for (const [index, each] of regions.entries()) {
+        const isMoved = index < minute * leadersPerMinute
+        await it.sample.pd.regionHeartbeat(report(each, isMoved ? { leader: each.peers[1]!, term: 99 } : {}))
+      }
+      await it.pass(60)
+    }
+    return it
+  }
+
+  it('names a removed scheduler, with the request that adds it', async () => {
+    const it = await unbalanced(0)
+    expect(it.types()).toEqual(['balancing-stalled'])
+    expect(it.problem('balancing-stalled').advice.text).toContain('balance-leader-scheduler has been removed')
+    await it.follow('balancing-stalled')
+    expect(it.problem('balancing-stalled').advice.text).not.toContain('has been removed')
+  })
+
+  it('is not reported while leaders move, however slowly', async () => {
+    expect((await unbalanced(1)).types()).toEqual([])
+  })
+})
+
+it.each<[string[], Partial<StoreStats>]>([
+  [[], { restartCount: 9, crashCount: 2 }],
+  [['store-restarting'], { restartCount: 3, crashCount: 3 }],
+  [['store-restarting'], { restartCount: 10, crashCount: 0 }],
+])('reports %j for a store with %o, until it has been up for ten minutes', async (types, counts) => {
+  const it = await cluster()
+  const uptime = (ms: number) => ({
+    startTimestamp: (it.sample.clock.unixMs() - ms) / 1000,
+    unixMs: it.sample.clock.unixMs(),
+  })
+  await it.sample.pd.storeHeartbeat({ ...stats(2), ...counts, ...uptime(590_000) })
+  expect(it.types()).toEqual(types)
+  await it.sample.pd.storeHeartbeat({ ...stats(2), ...counts, ...uptime(610_000) })
+  expect(it.types()).toEqual([])
+})
+
+it('refuses to remove a running store by force while another is down', async () => {
+  const it = await cluster()
+  it.silent = [3]
+  await it.pass(30)
+  const { pd } = it.sample
+  await expect(pd.removeStore(2, { force: true })).rejects.toThrow('while store 3 (store3:20160) is down')
+  await pd.removeStore(3, { force: true })
+  expect(pd.storeRecord(3)?.isDestroyed).toBe(true)
+})
+
+it('refuses a store whose tombstone has been purged', async () => {
+  const it = await cluster(4)
+  it.silent = [4]
+  await it.request('DELETE', '/store/4')
+  await it.pass(30)
+  await it.request('DELETE', '/stores/remove-tombstone')
+  expect(it.sample.pd.storeRecord(4)).toBeUndefined()
+  await expect(it.sample.pd.putStore(storeMeta(4))).rejects.toMatchObject({ code: 'PD_STORE_TOMBSTONE' })
 })
 
 it('ends the drain of a store that has been removed', async () => {
@@ -283,7 +413,6 @@ describe('the advice for a store that is down', () => {
 })
 
 it.each<[string, string, object]>([
-  ['replica-count-low', '/config', { 'max-replicas': 1 }],
   ['scheduling-paused', '/config', { 'replica-schedule-limit': 0 }],
   ['scheduling-paused', '/config', { 'leader-schedule-limit': 0 }],
   ['scheduling-paused', '/config', { 'enable-make-up-replica': 'false' }],
@@ -324,7 +453,6 @@ it.each<[string, number, object]>([
   ['two stores', 2, {}],
   ['more replicas than stores', 3, { count: 5 }],
   ['too few matching stores', 3, { label_constraints: [{ key: 'zone', op: 'notIn', values: ['a'] }] }],
-  ['too few zones', 3, { location_labels: ['zone'], isolation_level: 'zone' }],
 ])('reports replicas that cannot be placed, with %s', async (_, storeCount, fields) => {
   const { request, pass, types, problem } = await cluster(storeCount)
   await request('POST', '/store/1/label', { zone: 'a' })
@@ -332,6 +460,14 @@ it.each<[string, number, object]>([
   expect(types(), 'stores may still be joining').toEqual([])
   await pass(30)
   expect(problem('under-replicated').advice.action).toEqual({ kind: 'add-store' })
+})
+
+it('names the stores that share a zone because they lack the label', async () => {
+  const { request, pass, problem } = await cluster()
+  await request('POST', '/store/1/label', { zone: 'a' })
+  await request('POST', '/config', { 'location-labels': 'zone', 'isolation-level': 'zone' })
+  await pass(30)
+  expect(problem('under-replicated').advice.text).toContain('are the same on store 2 (store2:20160), store 3')
 })
 
 it('reports a removal that no store has space for, with a request that cancels it', async () => {

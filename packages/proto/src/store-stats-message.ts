@@ -27,6 +27,8 @@ const flagKeys = [
 const integerKeys = [
   ['pdMemberId', 'stratakv-pd-member'],
   ['reserveBytes', 'stratakv-reserve-bytes'],
+  ['restartCount', 'stratakv-restarts'],
+  ['crashCount', 'stratakv-crashes'],
 ] as const
 /** The text follows the prefix. */
 const textPrefixes = [

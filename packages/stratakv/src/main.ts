@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs'
+import { describeClusters, groupByCluster } from '@stratakv/client/internal/pd-http'
 import { Command } from 'commander'
 import { accessCommand } from './access-command.ts'
 import { backupCommand } from './backup-command.ts'
+import { parseEndpoints } from './backup-flags.ts'
 import { certCommand } from './cert-command.ts'
 import { configCommand } from './config-command.ts'
 import { dashboardCommand } from './dashboard-command.ts'
@@ -24,6 +26,9 @@ import { shellCommand } from './shell-command.ts'
 import { topCommand } from './top-command.ts'
 
 const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as { version: string }
+
+/** A member that hangs delays every command by this long. */
+const identityTimeoutMs = 1000
 
 if (process.pid === 1) exitOnUnhandledStopSignal()
 
@@ -48,11 +53,19 @@ const program = new Command('stratakv')
   .addCommand(accessCommand())
   .addCommand(raftEngineCommand())
   .addCommand(configCommand())
-  .hook('preAction', (_, command) => {
+  .hook('preAction', async (_, command) => {
     const flags = command.opts<SecurityFlags & { pd?: string }>()
     const hasTlsFlags = command.options.some(({ long }) => long === '--ca-path')
     if (hasTlsFlags && flags.pd?.includes('https://') && toSecurityOptions(flags) === undefined)
       command.error('error: --pd has the scheme https, but TLS is off: set --ca-path')
+
+    // `doctor` reports this itself. An error in the flags is left to the command.
+    if (!flags.pd?.includes(',') || command.name() === 'doctor') return
+    const ask = async () =>
+      groupByCluster({ endpoints: parseEndpoints(flags.pd!), security: toSecurityOptions(flags) }, identityTimeoutMs)
+    const clusters = await ask().catch(() => [])
+    if (clusters.length > 1)
+      command.error(`error: the addresses of --pd do not belong to one cluster: ${describeClusters(clusters)}`)
   })
   .showHelpAfterError('(run with --help for the options)')
 for (const command of keyCommands()) program.addCommand(command)

@@ -73,7 +73,7 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
   const logger = openLog(config)
   warnAboutUnknownKeys(unknownKeys, logger)
   const { tidb } = options
-  const stopReason = waitForStopSignal({ onHangUp: tidb !== undefined })
+  const stopReason = waitForStopSignal()
   const progress = new ProgressLine(process.stderr, systemClock())
 
   // PD needs its own profiler only if the stores run in child processes. An in-process store already profiles this

@@ -44,7 +44,7 @@ export interface RunNodeOptions {
 const stderrFd = 2
 
 /**
- * Runs one node until SIGINT or SIGTERM, and prints its addresses to standard output once it is serving.
+ * Runs one node until SIGINT, SIGTERM or SIGHUP, and prints its addresses to standard output once it is serving.
  *
  * @throws any startup or shutdown error, after closing the node
  */
@@ -61,7 +61,7 @@ export async function runNode({
   const { config, unknownKeys } = checkedConfig
   const logger = openLog(config)
   warnAboutUnknownKeys(unknownKeys, logger)
-  const stopReason = waitForStopSignal({ onHangUp: tidb !== undefined })
+  const stopReason = waitForStopSignal()
   const signal = startupSignal(stopReason)
 
   const open = (values: Config) =>
@@ -250,14 +250,13 @@ export function exitOnUnhandledStopSignal(): void {
 }
 
 /**
- * Resolves with the reason to stop: SIGINT or SIGTERM. A second signal terminates the
- * process immediately, which does not risk data loss.
- * @param options.onHangUp also stops on SIGHUP, which would otherwise end this process and leave its children running
+ * Resolves with the reason to stop: SIGINT, SIGTERM or SIGHUP. A second signal terminates the process immediately, which
+ * does not risk data loss.
  */
-export function waitForStopSignal({ onHangUp = false } = {}): Promise<string> {
+export function waitForStopSignal(): Promise<string> {
   return new Promise((resolve) => {
     // A closing terminal can send SIGHUP twice, so it never counts as a second signal.
-    if (onHangUp) process.on('SIGHUP', () => resolve('SIGHUP'))
+    process.on('SIGHUP', () => resolve('SIGHUP'))
     let isStopping = false
     for (const signal of ['SIGINT', 'SIGTERM'] as const) {
       process.on(signal, () => {

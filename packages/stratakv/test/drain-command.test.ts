@@ -1,6 +1,7 @@
 // @module-tag slow
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
+import { regionsAtRisk } from '@stratakv/client/internal/pd-http'
 import { PdHttpClient, PdHttpStatusError, type PdRegion } from '@stratakv/client/pd-http'
 import { inProcessRpc, type RegionHeartbeat } from '@stratakv/core'
 import { memberHttp } from '@stratakv/pd-server/service'
@@ -16,7 +17,6 @@ import {
   wholeRange,
 } from '../../pd-server/test/sample-driver.ts'
 import { inProcessPd } from '../../server/test/support/in-process-pd.ts'
-import { regionsAtRisk } from '../src/drain/quorum-check.ts'
 import { StoreDrainer } from '../src/drain/store-drainer.ts'
 import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'

@@ -1,10 +1,18 @@
 import {
   type ClusterProblem,
   type ClusterProblems,
+  describeClusters,
   fetchClusterProblems,
+  groupByCluster,
   pdLostRunbook,
 } from '@stratakv/client/internal/pd-http'
-import { PdHttpClient, type PdHttpOptions, PdHttpStatusError, type PdStore } from '@stratakv/client/pd-http'
+import {
+  PdHttpClient,
+  type PdHttpOptions,
+  PdHttpStatusError,
+  type PdStore,
+  type PdStores,
+} from '@stratakv/client/pd-http'
 import { StrataError, sleep } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { grpcRpc } from '@stratakv/grpc/channel'
@@ -21,6 +29,7 @@ import { findSilentStatusPorts } from './status-probe.ts'
 const probePatienceMs = 25_000
 /** The same for the election of PD's leader. */
 const pdPatienceMs = 12_000
+const identityTimeoutMs = 3000
 const retryIntervalMs = 500
 const maxListedRangeCount = 10
 const unreachableRunbook = 'docs/guides/health.md#a-node-is-unreachable'
@@ -33,8 +42,29 @@ const unreachableRunbook = 'docs/guides/health.md#a-node-is-unreachable'
  * @throws InvalidArgumentError
  */
 export async function inspectCluster(options: PdHttpOptions, facts?: DirectoryInfo): Promise<Finding[]> {
-  const given = new PdHttpClient(options)
+  // This checks the options.
+  new PdHttpClient(options)
   checkArgument('facts', facts, is.optional(is.having({ clusterIds: is.anyObject })))
+  const clusters = options.endpoints.length > 1 ? await groupByCluster(options, identityTimeoutMs) : []
+  const [largest, second] = clusters
+  if (largest === undefined || second === undefined) return inspectOneCluster(options, facts)
+
+  const mismatch: Finding = {
+    severity: 'error',
+    code: 'CLUSTER_MISMATCH',
+    location: `PD at ${options.endpoints.join(', ')}`,
+    detail: `The addresses do not belong to one cluster: ${describeClusters(clusters)}.`,
+    advice:
+      'A node that starts empty without --join creates a cluster of its own. Stop it, save what clients have written to it, and replace it. See docs/guides/health.md#a-node-runs-its-own-cluster',
+  }
+  const hasMajority = largest.endpoints.length > second.endpoints.length
+  return [
+    mismatch,
+    ...(hasMajority ? await inspectOneCluster({ ...options, endpoints: largest.endpoints }, facts) : []),
+  ]
+}
+
+async function inspectOneCluster(options: PdHttpOptions, facts: DirectoryInfo | undefined): Promise<Finding[]> {
   const location = `PD at ${options.endpoints.join(', ')}`
   const error = (code: FindingCode, detail: string, advice: string): Finding[] => [
     { severity: 'error', code, location, detail, advice },
@@ -46,7 +76,7 @@ export async function inspectCluster(options: PdHttpOptions, facts?: DirectoryIn
   // The given members may be the ones that are down or cut off.
   const responding = members.filter(({ error }) => error === undefined).map(({ address }) => address)
   const reachable = responding.length > 0 ? { ...options, endpoints: responding } : options
-  const pd = reachable === options ? given : new PdHttpClient(reachable)
+  const pd = new PdHttpClient(reachable)
   return [...certificates, ...(await checkCluster())]
 
   async function checkCluster(): Promise<Finding[]> {
@@ -118,12 +148,23 @@ async function probeCluster(
       ...stores.filter(({ id }) => !isDown(id)).map(silentStore),
       ...(ranges.length === 0 || hasLostQuorum(report) ? [] : [unavailableRegions(ranges)]),
       ...report.problems.map(toFinding),
+      ...(report.problems.some(({ type }) => type === 'mixed-versions') ? [] : await findMixedBuilds(pd)),
       ...statusPorts.filter(({ id }) => !isDown(id) && stores.every((each) => each.id !== id)).map(silentStatusPort),
     ]
   } finally {
     placementDriver.close()
     await rpc.close()
   }
+}
+
+/** During an upgrade, PD's leader may be too old to tell the versions apart. Version 0.2.0 registers no Git hash. */
+async function findMixedBuilds(pd: PdHttpClient): Promise<Finding[]> {
+  const { stores } = await pd.get<PdStores>('/stores')
+  const builds = new Set((stores ?? []).map(({ store }) => store.git_hash || '0.2.0 or older'))
+  if (builds.size < 2) return []
+  const detail = `Stores run different versions: ${[...builds].join(', ')}.`
+  const advice = 'Finish the upgrade. See docs/guides/health.md#nodes-differ'
+  return [{ severity: 'warning', code: 'MIXED_VERSIONS', location: 'cluster', detail, advice }]
 }
 
 function toFinding({ type, severity, message, advice, runbook }: ClusterProblem): Finding {

@@ -8,6 +8,7 @@ export interface PdStore {
     readonly status_address?: string
     readonly labels?: readonly { readonly key: string; readonly value: string }[] | null
     readonly version?: string
+    readonly git_hash?: string
     /** Unix seconds. */
     readonly start_timestamp?: number
     /** `Up`, `Disconnected`, `Down`, `Offline` or `Tombstone`. */

@@ -1,4 +1,4 @@
-import type { Region, RegionId, StoreId, StoreMeta, StoreStats } from '@stratakv/core'
+import { emptyBytes, type Region, type RegionId, type StoreId, type StoreMeta, type StoreStats } from '@stratakv/core'
 import type { PlacementRule } from '@stratakv/pd-scheduler'
 import {
   countLocations,
@@ -26,6 +26,8 @@ export class ClusterSurvey {
   readonly slow: readonly StoreRecord[]
   /** For each store that is up, the regions whose peer on it has been pending or down for long. */
   readonly lagging: ReadonlyMap<StoreId, ReadonlySet<RegionId>>
+  /** The stores that fail together, because they have the same `host` label or run with the same PD member. */
+  readonly nodes: readonly (readonly StoreId[])[]
   readonly #upIds: ReadonlySet<StoreId>
 
   constructor(pd: EmbeddedPlacementDriver) {
@@ -41,6 +43,7 @@ export class ClusterSurvey {
     this.down = this.stores.filter(isDown)
     this.up = this.stores.filter((store) => !this.down.includes(store))
     this.#upIds = new Set(idsOf(this.up))
+    this.nodes = groupByNode(this.stores)
 
     const isStillEvicted = (store: StoreRecord) =>
       pd.coordinator.schedulers.isEvictedAsSlow(store.meta.id) &&
@@ -52,6 +55,37 @@ export class ClusterSurvey {
         pd.health.durationMs(store.meta.id, 'slow') >= lastingMs,
     )
     this.lagging = new Map([...pd.health.laggingRegions(this.nowMs - lastingMs)].filter(([id]) => this.isUp(id)))
+  }
+
+  /**
+   * One machine is a valid setup, although it cannot have `max-replicas` replicas. Equal labels alone do not make stores one
+   * machine, because they may have been copied.
+   */
+  get isSingleMachine(): boolean {
+    const metas = this.stores.map(({ meta }) => meta)
+    return this.nodes.length <= 1 && countMachines(this.stores) <= 1 && countLocations(metas, this.pd.placement) <= 1
+  }
+
+  /** Spares a healthy cluster the scan of all regions, which each `/ready` probe would otherwise cause. */
+  get hasOnlyHealthyReplicas(): boolean {
+    const { pd, up, down, lagging } = this
+    const [rule, ...otherRules] = pd.rules.index.forRegion({ startKey: emptyBytes, endKey: emptyBytes }) ?? []
+    if (rule === undefined || otherRules.length + rule.constraints.length + down.length + lagging.size > 0) return false
+
+    const loads = up.map(({ meta }) => pd.regions.storeLoad(meta.id))
+    const sum = (field: 'regionCount' | 'leaderCount' | 'pendingPeerCount') =>
+      loads.reduce((total, load) => total + load[field], 0)
+    const metas = up.map(({ meta }) => meta)
+    const wantedCount = this.isSingleMachine ? 1 : rule.count
+    return (
+      sum('leaderCount') === pd.regions.count &&
+      sum('regionCount') === wantedCount * pd.regions.count &&
+      sum('pendingPeerCount') === 0 &&
+      countLocations(metas, rule) >= wantedCount &&
+      pd
+        .storeRecords({ includeTombstones: true })
+        .every(({ meta }) => this.isUp(meta.id) || pd.regions.storeLoad(meta.id).regionCount === 0)
+    )
   }
 
   isUp(id: StoreId): boolean {
@@ -119,6 +153,26 @@ export class ClusterSurvey {
   describe(ids: readonly StoreId[]): string {
     return ids.map((id) => `store ${id} (${this.pd.storeRecord(id)?.meta.address || 'unknown address'})`).join(', ')
   }
+}
+
+function groupByNode(stores: readonly StoreRecord[]): StoreId[][] {
+  const hostOf = ({ meta }: StoreRecord) => meta.labels.find(({ key }) => key === 'host')?.value
+  const sharesNode = (left: StoreRecord, right: StoreRecord) =>
+    (hostOf(left) !== undefined && hostOf(left) === hostOf(right)) ||
+    (left.stats?.pdMemberId !== undefined && left.stats.pdMemberId === right.stats?.pdMemberId)
+  let nodes: StoreRecord[][] = []
+  for (const store of stores) {
+    const joined = nodes.filter((node) => node.some((other) => sharesNode(store, other)))
+    nodes = [...nodes.filter((node) => !joined.includes(node)), [...joined.flat(), store]]
+  }
+  return nodes.map(idsOf)
+}
+
+/** The fewest machines that these stores can be on, whatever their labels say: each has its own address and PD member. */
+export function countMachines(stores: readonly StoreRecord[]): number {
+  const hosts = stores.flatMap(({ meta }) => /^(.+):[1-9]\d*$/.exec(meta.address)?.[1] ?? [])
+  const memberIds = stores.flatMap(({ stats }) => stats?.pdMemberId ?? [])
+  return Math.max(new Set(hosts).size, new Set(memberIds).size)
 }
 
 /** A store probes twice per heartbeat interval. This allows for the timeouts of one round. */

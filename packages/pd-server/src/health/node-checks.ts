@@ -8,6 +8,11 @@ import type { Diagnosis } from './problem.ts'
 /** Flow control often throttles a burst of writes for some seconds. */
 const maxThrottledMs = 60_000
 
+/** Within an hour. An operator may well restart a node several times, but it should never crash. */
+const tolerated = { crashCount: 2, restartCount: 9 }
+/** A node that has been up for this long counts as repaired. */
+const stableUptimeMs = 600_000
+
 /** A store reports no available space once it is below its reserve. */
 export const isFull = ({ availableBytes, capacityBytes }: StoreStats) => availableBytes === 0 && capacityBytes > 0
 
@@ -81,6 +86,7 @@ export function checkNodes(survey: ClusterSurvey): Diagnosis[] {
   return [
     ...noStore(survey),
     ...survey.down.map((store) => downStore(survey, store)),
+    ...survey.stores.flatMap((store) => restartingStore(survey, store)),
     ...unreachableStores(survey),
     ...lossyLinks(survey),
     ...survey.up.flatMap((store) => faultyDisk(survey, store)),
@@ -165,11 +171,23 @@ function downStore(survey: ClusterSurvey, { meta, stats, lastHeartbeatServingMs 
   }
   if (meta.state !== 'up' || !hasQuorums) return { ...problem, message, advice: restart, action: { kind: 'restart' } }
   if (pd.removalObstacle(id) !== undefined || survey.countImmovable(id) > 0) {
-    const advice = `${restart} If it will not return, add a store first: no other can take its replicas.`
+    const advice = `${restart} If it will not return, add a store first: no other can take its replicas. For a new store at the same address, run DELETE /pd/api/v1/store/${id}?force=true first.`
     return { ...problem, message, advice, action: { kind: 'restart' } }
   }
   const advice = `${restart} If it will not return, remove it, so that other stores take its replicas.`
   return { ...problem, message, advice, action: { kind: 'pd-request', method: 'DELETE', path: `/store/${id}` } }
+}
+
+function restartingStore(survey: ClusterSurvey, { meta, stats }: StoreRecord): Diagnosis[] {
+  const { crashCount = 0, restartCount = 0, unixMs = 0, startTimestamp = 0 } = stats ?? {}
+  const isCrashing = crashCount > tolerated.crashCount
+  if (!isCrashing && restartCount <= tolerated.restartCount) return []
+  if (unixMs - 1000 * startTimestamp > stableUptimeMs) return []
+  const message = `Within an hour, ${survey.describe([meta.id])} has restarted ${restartCount} times, ${crashCount} of them after a crash or failure.`
+  const advice = isCrashing
+    ? 'Look at the end of each run in its log. If that names no cause, look in the kernel log for a kill for lack of memory, and lower memory-usage-limit.'
+    : 'Find out what keeps stopping it, such as a liveness probe or a timer.'
+  return [{ type: 'store-restarting', storeIds: [meta.id], message, advice }]
 }
 
 function unreachableStores(survey: ClusterSurvey): Diagnosis[] {

@@ -1,22 +1,23 @@
 import { emptyBytes, type Region, type StoreId } from '@stratakv/core'
 import { formsQuorum } from '@stratakv/core/internal'
-import type { RegionState } from '@stratakv/pd-scheduler'
+import type { PlacementRule, RegionState } from '@stratakv/pd-scheduler'
 import { countLocations } from '@stratakv/pd-scheduler/internal'
-import { type ClusterSurvey, idsOf, lastingMs, pluralize } from './cluster-survey.ts'
+import { type ClusterSurvey, countMachines, idsOf, lastingMs, pluralize } from './cluster-survey.ts'
 import { isFull } from './node-checks.ts'
 import type { Diagnosis } from './problem.ts'
+import { isStalled } from './progress-checks.ts'
+import { explainDelay } from './scheduling-obstacles.ts'
 
 /** Two of TiKV's default region heartbeat intervals. */
 const firstReportTimeoutMs = 120_000
 /** The fewest voters that tolerate a failure. */
 const minSafeVoterCount = 3
-const byHost = { locationLabels: ['host'], isolationLevel: 'host' }
 
 /** Finds regions without a quorum or with too few healthy replicas, and the stores that hold their replicas back. */
 export function checkRegions(survey: ClusterSurvey): Diagnosis[] {
   const { pd, nowMs } = survey
-  const ofStores = [...laggingStores(survey), ...blockedRemovals(survey), ...lowReplicaCount(survey)]
-  if (hasOnlyHealthyReplicas(survey)) return ofStores
+  const ofStores = [...laggingStores(survey), ...blockedRemovals(survey), ...singlePointsOfFailure(survey)]
+  if (survey.hasOnlyHealthyReplicas) return ofStores
 
   // A region without a quorum sends no heartbeats, so its last one still lists all its peers as healthy. If it has sent
   // none since PD started, the saved record may also lack a voter. Only overdue heartbeats count, as for unsafe recovery.
@@ -32,33 +33,6 @@ export function checkRegions(survey: ClusterSurvey): Diagnosis[] {
   const lost = states.filter(isLost).map(({ region }) => region)
   const serving = states.filter((state) => state.leader !== undefined && !isLost(state)).map(({ region }) => region)
   return [...lostQuorum(survey, lost), ...ofStores, ...underReplicated(survey, serving)]
-}
-
-/** Spares a healthy cluster the scan of all regions, which each `/ready` probe would otherwise cause. */
-function hasOnlyHealthyReplicas(survey: ClusterSurvey): boolean {
-  const { pd, up, down, lagging } = survey
-  const [rule, ...otherRules] = pd.rules.index.forRegion({ startKey: emptyBytes, endKey: emptyBytes }) ?? []
-  if (rule === undefined || otherRules.length + rule.constraints.length + down.length + lagging.size > 0) return false
-
-  const loads = up.map(({ meta }) => pd.regions.storeLoad(meta.id))
-  const peerCount = loads.reduce((sum, { regionCount }) => sum + regionCount, 0)
-  const leaderCount = loads.reduce((sum, load) => sum + load.leaderCount, 0)
-  const metas = up.map(({ meta }) => meta)
-  const wantedCount = isSingleMachine(survey) ? 1 : rule.count
-  return (
-    leaderCount === pd.regions.count &&
-    peerCount === wantedCount * pd.regions.count &&
-    countLocations(metas, rule) >= wantedCount &&
-    pd
-      .storeRecords({ includeTombstones: true })
-      .every(({ meta }) => survey.isUp(meta.id) || pd.regions.storeLoad(meta.id).regionCount === 0)
-  )
-}
-
-/** One machine is a valid setup, although it cannot have `max-replicas` replicas. */
-function isSingleMachine({ stores, pd }: ClusterSurvey): boolean {
-  const metas = stores.map(({ meta }) => meta)
-  return countLocations(metas, byHost) <= 1 && countLocations(metas, pd.placement) <= 1
 }
 
 const storesOf = (regions: readonly Region[]): StoreId[] =>
@@ -127,12 +101,10 @@ function laggingStores(survey: ClusterSurvey): Diagnosis[] {
 }
 
 function underReplicated(survey: ClusterSurvey, regions: readonly Region[]): Diagnosis[] {
-  const { pd, nowMs, lagging } = survey
-  // PD needs a moment to give replicas to stores that have just joined.
-  const expectsAll = !isSingleMachine(survey) && nowMs - pd.health.lastJoinMs >= lastingMs
+  const { pd, lagging } = survey
+  const expectsAll = expectsReplicas(survey)
   const faultyStores = new Set<StoreId>()
   const short = new Set<Region>()
-  let unplaceableRule: string | undefined
 
   for (const region of regions) {
     const isHealthy = (id: StoreId) => survey.isUp(id) && !lagging.get(id)?.has(region.id)
@@ -144,10 +116,7 @@ function underReplicated(survey: ClusterSurvey, regions: readonly Region[]): Dia
       for (const id of faulty) faultyStores.add(id)
     }
     for (const rule of expectsAll ? rules : []) {
-      const holders = survey.holders(region, rule)
-      if (countLocations(holders, rule) >= rule.count) continue
-      short.add(region)
-      if (!survey.hasTarget(region, rule, holders)) unplaceableRule ??= `${rule.groupId}/${rule.id}`
+      if (countLocations(survey.holders(region, rule), rule) < rule.count) short.add(region)
     }
     if (expectsAll && region.peers.length < peerCount) short.add(region)
   }
@@ -156,39 +125,113 @@ function underReplicated(survey: ClusterSurvey, regions: readonly Region[]): Dia
   const storeIds = sorted(faultyStores)
   const message = `${short.size} of ${pd.regions.count} regions have too few healthy replicas, including region ${[...short][0]!.id}.`
   const problem = { type: 'under-replicated', storeIds, message } as const
-  if (unplaceableRule !== undefined) {
-    const advice = `No store can take a replica under the placement rule ${unplaceableRule}. Add a store with free space and matching labels, or change the rule or max-replicas.`
-    return [{ ...problem, advice, action: { kind: 'add-store' } }]
-  }
-  const advice =
-    storeIds.length > 0
-      ? `Stop no other store, and follow the advice for ${survey.describe(storeIds)}.`
-      : 'Stop no store while PD adds the replicas.'
+  const unplaceable = expectsAll ? explainUnplaceable(survey, short) : undefined
+  if (unplaceable !== undefined) return [{ ...problem, ...unplaceable }]
+  if (storeIds.length === 0) return [{ ...problem, ...adviceForRepair(survey) }]
+  const advice = `Stop no other store, and follow the advice for ${survey.describe(storeIds)}.`
   return [{ ...problem, advice, action: { kind: 'wait' } }]
 }
 
-function lowReplicaCount({ pd, stores }: ClusterSurvey): Diagnosis[] {
-  const staying = stores.map(({ meta }) => meta).filter(({ state }) => state === 'up')
-  const machineCount = countLocations(staying, byHost)
-  if (machineCount < minSafeVoterCount) return []
+/** PD needs a moment to give replicas to stores that have just joined. */
+function expectsReplicas({ pd, nowMs, isSingleMachine }: ClusterSurvey): boolean {
+  return !isSingleMachine && nowMs - pd.health.lastJoinMs >= lastingMs
+}
 
-  const { index } = pd.rules
-  const startKeys = [emptyBytes, ...index.boundaries({ startKey: emptyBytes, endKey: emptyBytes })]
-  const range = startKeys
-    .map((startKey, at) => ({ startKey, endKey: startKeys[at + 1] ?? emptyBytes }))
-    .find((each) => index.peerCount(each, 'voter') < minSafeVoterCount)
-  if (range === undefined) return []
+type Advice = Pick<Diagnosis, 'advice' | 'action'>
 
-  const rules = (index.forRegion(range) ?? []).filter(({ role }) => role !== 'learner')
-  const names = rules.map(({ groupId, id }) => `${groupId}/${id}`).join(', ')
-  const isMaxReplicas = names === 'pd/default' && rules[0]!.role === 'voter'
-  const cause = isMaxReplicas ? 'max-replicas' : `the placement rules (${names})`
-  const message = `Although there are ${machineCount} machines, regions get only ${pluralize(index.peerCount(range, 'voter'), 'voter')} from ${cause}, and do not tolerate the loss of one.`
-  const problem = { type: 'replica-count-low', message } as const
-  if (!isMaxReplicas) return [{ ...problem, advice: `Make the rules ask for ${minSafeVoterCount} voters.` }]
-  const body = { 'max-replicas': minSafeVoterCount }
-  const action = { kind: 'pd-request', method: 'POST', path: '/config', body } as const
-  return [{ ...problem, advice: `Set max-replicas to ${minSafeVoterCount}.`, action }]
+/** For replicas that some store could take. */
+function adviceForRepair(survey: ClusterSurvey): Advice {
+  const explained = explainDelay(survey, 'repair')
+  if (explained !== undefined) return explained
+  if (isStalled(survey, 'repair')) return { advice: 'Stop no store. PD makes no progress: see repair-stalled.' }
+  return { advice: 'Stop no store while PD adds the replicas.', action: { kind: 'wait' } }
+}
+
+/** Why no store can take a replica that one of the regions lacks; `undefined` if each has somewhere to go. */
+function explainUnplaceable(survey: ClusterSurvey, regions: Iterable<Region>): Advice | undefined {
+  for (const region of regions) {
+    const rule = survey.pd.rules.index.forRegion(region)?.find((each) => {
+      const holders = survey.holders(region, each)
+      return countLocations(holders, each) < each.count && !survey.hasTarget(region, each, holders)
+    })
+    if (rule === undefined) continue
+    const advice = `No store can take a replica under the placement rule ${rule.groupId}/${rule.id}. Add a store with free space and matching labels, or change the rule or max-replicas.`
+    return explainSharedLocation(survey, rule) ?? { advice, action: { kind: 'add-store' } }
+  }
+  return undefined
+}
+
+/** Names machines that get only one replica between them, because their labels are equal. */
+function explainSharedLocation(survey: ClusterSurvey, rule: PlacementRule): Advice | undefined {
+  const { locationLabels, isolationLevel } = rule
+  for (const { meta } of survey.stores) {
+    const sharing = survey.stores.filter((other) => countLocations([meta, other.meta], rule) === 1)
+    if (countMachines(sharing) < 2) continue
+    const keys = locationLabels.slice(0, locationLabels.indexOf(isolationLevel) + 1)
+    const labels = keys.map((key) => `${key}=${meta.labels.find((label) => label.key === key)?.value ?? ''}`)
+    return {
+      advice: `The labels ${labels.join(', ')} are the same on ${survey.describe(idsOf(sharing))}, and the isolation level "${isolationLevel}" allows them only one replica together. Give each machine its own server.labels and restart it, or add a machine in another location.`,
+    }
+  }
+  return undefined
+}
+
+/** Finds regions whose voters are placed so that one node takes their quorum with it. Faults of stores do not count. */
+function singlePointsOfFailure(survey: ClusterSurvey): Diagnosis[] {
+  const { pd, nodes, stores } = survey
+  if (!expectsReplicas(survey)) return []
+  const voterCount = pd.rules.index.peerCount({ startKey: emptyBytes, endKey: emptyBytes }, 'voter')
+  if (survey.hasOnlyHealthyReplicas && nodes.length === stores.length && voterCount >= minSafeVoterCount) return []
+
+  const nodeOf = new Map(nodes.flatMap((node) => node.map((id) => [id, node])))
+  const essentialNode = (region: Region) =>
+    region.peers
+      .map(({ storeId }) => nodeOf.get(storeId) ?? [])
+      .find((node) => !formsQuorum(region, ({ storeId }) => !node.includes(storeId)))
+  // Moving a replica within a machine gives it two voters for a moment.
+  const view = pd.coordinator.currentView()
+  const isMoving = ({ id, peers }: Region) => view.hasOperator(id) && peers.length > minSafeVoterCount
+  const fragile = pd.regions
+    .scan(emptyBytes, emptyBytes, 0)
+    .map(({ region }) => region)
+    .filter((region) => essentialNode(region) !== undefined && !isMoving(region))
+  if (fragile.length === 0) return []
+
+  const [example] = fragile as [Region]
+  const storeIds = storesOf([example]).filter((id) => essentialNode(example)!.includes(id))
+  const message = `${fragile.length} of ${pd.regions.count} regions do not survive the loss of one node. For example, region ${example.id} has ${pluralize(example.peers.length, 'replica')}, and no quorum without ${survey.describe(storeIds)}.`
+  return [{ type: 'single-point-of-failure', message, ...explainFragile(survey, example) }]
+}
+
+function explainFragile(survey: ClusterSurvey, region: Region): Advice {
+  const { index } = survey.pd.rules
+  const rules = (index.forRegion(region) ?? []).filter(({ role }) => role !== 'learner')
+  const voterCount = index.peerCount(region, 'voter')
+  const hasMachines = Math.max(survey.nodes.length, countMachines(survey.stores)) >= minSafeVoterCount
+  if (!hasMachines)
+    return { advice: 'A quorum without any one node takes three machines. Add one.', action: { kind: 'add-store' } }
+
+  if (voterCount < minSafeVoterCount) {
+    const names = rules.map(({ groupId, id }) => `${groupId}/${id}`).join(', ')
+    if (names !== 'pd/default' || rules[0]!.role !== 'voter')
+      return {
+        advice: `The placement rules (${names}) ask for ${pluralize(voterCount, 'voter')}. Make that ${minSafeVoterCount}.`,
+      }
+    const action = {
+      kind: 'pd-request',
+      method: 'POST',
+      path: '/config',
+      body: { 'max-replicas': minSafeVoterCount },
+    } as const
+    return { advice: `max-replicas is ${voterCount}. Set it to ${minSafeVoterCount}.`, action }
+  }
+
+  const isShort = rules.some((rule) => countLocations(survey.holders(region, rule), rule) < rule.count)
+  if (isShort || region.peers.some(({ role }) => role !== 'voter'))
+    return explainUnplaceable(survey, [region]) ?? adviceForRepair(survey)
+  return {
+    advice: `Stores with the same host label count as one machine, and the placement rules allow several replicas there. If the label is wrong, correct server.labels. Otherwise add "host" to replication.location-labels, and make it the isolation-level.`,
+  }
 }
 
 function blockedRemovals(survey: ClusterSurvey): Diagnosis[] {

@@ -1,72 +1,24 @@
 import { parseStoreDrain } from '@stratakv/cluster-records'
-import type { StoreId } from '@stratakv/core'
-import { defaultPdConfig, pdOptions } from '@stratakv/pd-scheduler/internal'
-import { type ClusterSurvey, formatSeconds, idsOf, lastingMs, pluralize } from './cluster-survey.ts'
+import { type ClusterSurvey, formatSeconds, lastingMs, pluralize } from './cluster-survey.ts'
 import { isFull } from './node-checks.ts'
-import type { Diagnosis, ProblemAction } from './problem.ts'
+import type { Diagnosis } from './problem.ts'
+import { findPauses } from './scheduling-obstacles.ts'
 
 /** Moving a region of the default size takes seconds. */
 const maxOperatorMs = 120_000
-
-/** The options whose value 0 or `false` keeps PD from repairing regions, balancing stores or draining them. */
-const essentialOptions = [
-  'leaderScheduleLimit',
-  'regionScheduleLimit',
-  'replicaScheduleLimit',
-  'enableMakeUpReplica',
-  'enableRemoveDownReplica',
-  'enableReplaceOfflineReplica',
-] as const
-
-const post = (path: string, body: Record<string, string | number>): ProblemAction => ({
-  kind: 'pd-request',
-  method: 'POST',
-  path,
-  body,
-})
 
 /** Finds what keeps PD's scheduling from doing its work. */
 export function checkScheduling(survey: ClusterSurvey): Diagnosis[] {
   return [...pausedScheduling(survey), ...evictedStores(survey), ...stuckOperators(survey)]
 }
 
-function pausedScheduling({ pd, stores }: ClusterSurvey): Diagnosis[] {
-  const { schedulers, checkers } = pd.coordinator
-  const paused = (cause: string, action: ProblemAction, storeIds: StoreId[] = []): Diagnosis => ({
+function pausedScheduling(survey: ClusterSurvey): Diagnosis[] {
+  return findPauses(survey).map(({ cause, blocks: _, ...rest }) => ({
     type: 'scheduling-paused',
-    storeIds,
     message: `PD does not do all its scheduling, because ${cause}.`,
     advice: 'Undo that, unless maintenance still needs it.',
-    action,
-  })
-
-  // Import tools set temporary values, which expire by themselves.
-  const options = essentialOptions
-    .filter((name) => !pd.placement[name] && !pd.settings.isTemporary(name))
-    .map((name) => {
-      const { key } = pdOptions[name]
-      const value = defaultPdConfig[name]
-      return paused(
-        `${key} is ${pd.placement[name]}`,
-        post('/config', { [key]: value === true ? 'true' : Number(value) }),
-      )
-    })
-  const limits = (['add-peer', 'remove-peer'] as const).flatMap((type) =>
-    idsOf(stores)
-      .filter((id) => pd.storeLimit(id, type) === 0)
-      .map((id) => {
-        const rate = defaultPdConfig[type === 'add-peer' ? 'addPeerPerMinute' : 'removePeerPerMinute']
-        return paused(`the ${type} limit of store ${id} is 0`, post(`/store/${id}/limit`, { type, rate }), [id])
-      }),
-  )
-  const pausedSchedulers = schedulers
-    .list()
-    .filter(({ activity }) => activity === 'paused')
-    .map(({ name }) => paused(`${name} is paused`, post(`/schedulers/${encodeURIComponent(name)}`, { delay: 0 })))
-  const pausedCheckers = ['joint-state', pd.placement.enablePlacementRules ? 'rule' : 'replica']
-    .filter((name) => checkers.isPaused(name))
-    .map((name) => paused(`the ${name} checker is paused`, post(`/checker/${name}`, { delay: 0 })))
-  return [...options, ...limits, ...pausedSchedulers, ...pausedCheckers]
+    ...rest,
+  }))
 }
 
 function evictedStores(survey: ClusterSurvey): Diagnosis[] {

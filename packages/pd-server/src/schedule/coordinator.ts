@@ -1,6 +1,7 @@
 import type { Clock, Counter, Instant, PeerId, Random, RegionId, StoreId, Telemetry, Timer } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import type {
+  ClusterView,
   OperatorKind,
   OperatorPlan,
   PdConfig,
@@ -201,6 +202,12 @@ export class Coordinator {
   canDispatch(id: RegionId): boolean {
     const state = this.#deps.regions.byId(id)
     return state !== undefined && this.#view.hasLeaderStream(state)
+  }
+
+  /** The cluster as the schedulers see it. Valid until the next `await`. */
+  currentView(): ClusterView {
+    this.#view.refresh()
+    return this.#view
   }
 
   /** True if the region has all its replicas and they have caught up. */

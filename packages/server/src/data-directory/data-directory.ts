@@ -27,6 +27,7 @@ import {
  * <data-dir>/STRATAKV     the marker: identifies the directory and its format
  * <data-dir>/LOCK         locked while a node runs
  * <data-dir>/SOCKET       where other processes reach an embedded database
+ * <data-dir>/RUNS         the latest starts of a server, and whether it stopped on request
  * <data-dir>/STARTS       the start count of a store with a shared PD
  * <data-dir>/kv/          the key-value engine, or
  * <data-dir>/engine/      a custom engine part's data

@@ -12,6 +12,7 @@ import {
   recordedEngine,
 } from '../data-directory/data-directory.ts'
 import type { SavedSettings } from '../data-directory/marker.ts'
+import { RunHistory } from '../data-directory/run-history.ts'
 import { serverSettings } from '../data-directory/saved-settings.ts'
 import { reachableAddress } from '../http/port-access.ts'
 import { selectEngine } from '../parts/default-engine.ts'
@@ -79,6 +80,12 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
   // The watchdog closes last, so that it also detects a disk that hangs during shutdown.
   const watchdogStack = new DisposalStack(context.logger)
   stack.defer(() => watchdogStack.dispose())
+  const runs =
+    embedding === undefined && directory
+      ? await RunHistory.open(context.fileSystem, directory.path, context.clock)
+      : undefined
+  let isRunning = false
+  stack.defer(() => (isRunning ? runs?.markStopped() : undefined))
   await setUpModules(runtime, { dataDir: directory?.path, hasStore: true, isEmbedded: embedding !== undefined })
 
   const ports = new Ports(runtime)
@@ -105,7 +112,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
       ...cluster,
       directory,
       closePorts,
-      diskFaults: () => directoryWatch?.faults() ?? {},
+      nodeStats: () => ({ ...directoryWatch?.faults(), ...runs?.stats }),
       embedded: embedding,
       pdMemberId: pd && memberIdOf(pd),
     })
@@ -137,6 +144,14 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
   })
   // A server still has a use without timestamps, and an operator. An embedded database has neither, and restarts its node.
   const pdFailed = embedding === undefined ? memberFailed : pd?.storageFailed
+  const failed = Promise.race(
+    [opened.failed, pdFailed, directoryWatch?.failed, access?.failed].filter((cause) => cause !== undefined),
+  )
+  await runs?.markStarted()
+  isRunning = true
+  void failed.then(() => {
+    isRunning = false
+  })
   return {
     store: opened.store,
     engineImplementation: engines.engineImplementation,
@@ -147,9 +162,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
       )
       return ports.serveSockets(ports.intercept([...opened.methods, ...pdMethods]), portStack)
     },
-    failed: Promise.race(
-      [opened.failed, pdFailed, directoryWatch?.failed, access?.failed].filter((cause) => cause !== undefined),
-    ),
+    failed,
     serve() {
       served ??= withRetries(() => serve(runtime, { ports, portStack, pd, opened })).then(
         (endpoints) => {

@@ -52,7 +52,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
   const { raftStore } = replication
   const reporter = new PdReporter(runtime, deps, joined, replication, () => ({
     ...health.read(),
-    ...deps.diskFaults(),
+    ...deps.nodeStats(),
   }))
   stack.defer(deps.closePorts)
   const watchQuorum = limitShutdownTime(runtime, raftStore)

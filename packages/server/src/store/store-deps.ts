@@ -1,7 +1,6 @@
-import type { ClusterRecords, PlacementDriver } from '@stratakv/core'
+import type { ClusterRecords, PlacementDriver, StoreStats } from '@stratakv/core'
 import type { EmbeddedState } from '../contracts/internal-store.ts'
 import type { DataDirectory } from '../data-directory/data-directory.ts'
-import type { DiskFaults } from '../runtime/directory-watch.ts'
 import type { Engines } from './engines.ts'
 
 /** What the node has opened before its store. */
@@ -13,7 +12,8 @@ export interface StoreDeps extends Engines {
   readonly embedded: EmbeddedState | undefined
   /** The PD member that runs in this process, if any. */
   readonly pdMemberId: number | undefined
-  diskFaults(): DiskFaults
+  /** What the node adds to the store's heartbeats. */
+  nodeStats(): Partial<StoreStats>
   /** Runs at shutdown, after the last command and before replication stops. */
   closePorts(): Promise<void>
 }

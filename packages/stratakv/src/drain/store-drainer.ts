@@ -1,9 +1,15 @@
-import { getStoreDrain, type PdRequests, StoreDrainClient } from '@stratakv/client/internal/pd-http'
-import { PdHttpStatusError, type PdRegion, type PdRegions, type PdStore, type PdStores } from '@stratakv/client/pd-http'
+import {
+  ClusterSnapshot,
+  getStoreDrain,
+  isReported,
+  type PdRequests,
+  regionsAtRisk,
+  regionsWithLaggingPeer,
+  StoreDrainClient,
+} from '@stratakv/client/internal/pd-http'
+import { PdHttpStatusError, type PdRegions, type PdStore, type PdStores } from '@stratakv/client/pd-http'
 import { type Clock, sleep } from '@stratakv/core'
 import { CommandError } from '../command-error.ts'
-import { ClusterSnapshot } from './cluster-snapshot.ts'
-import { regionsAtRisk, regionsWithLaggingPeer } from './quorum-check.ts'
 
 function unknownStoreError(idOrAddress: string, stores: readonly PdStore[]): CommandError {
   const known = stores.map(({ store }) => `${store.id} (${store.address})`).join(', ')
@@ -26,8 +32,6 @@ const maxElectionMs = 20_000
  */
 const minOtherStores = 2
 
-// A PD that has just started or become the leader lists no leaders or lagging peers.
-const isReported = ({ leader }: PdRegion) => Boolean(leader?.store_id)
 const unreportedReason = 'some of its regions have not reported to PD yet'
 
 /**
@@ -161,8 +165,7 @@ export class StoreDrainer {
   /** Returns why some region cannot do without the node of the store yet. */
   async #checkRegions(cluster: ClusterSnapshot, id: number, alive: readonly PdStore[]): Promise<string | undefined> {
     const stopping = cluster.stoppingWith(id)
-    const healthy = cluster.stores.filter((each) => !stopping.includes(each) && cluster.faultOf(each) === undefined)
-    const staying = healthy.filter((each) => cluster.findCutOff(each, healthy) === undefined)
+    const staying = cluster.stayingWithout(stopping)
     const toIds = (stores: readonly PdStore[]) => new Set(stores.map(({ store }) => store.id))
 
     for (const { store } of cluster.nodeOf(id)) {
@@ -170,7 +173,7 @@ export class StoreDrainer {
       if (!regions.every(isReported)) return unreportedReason
       const atRisk = regionsAtRisk(regions, store.id, toIds(staying))
       if (atRisk.length > 0)
-        return `${pluralize(atRisk.length, 'region')} would lose quorum without the store, including region ${atRisk[0]!.id}${describeFaults(cluster, atRisk[0]!, stopping)}`
+        return `${pluralize(atRisk.length, 'region')} would lose quorum without the store, including region ${atRisk[0]!.id}${cluster.describeFaults(atRisk[0]!, stopping)}`
       if (regionsAtRisk(regions, store.id, toIds(staying.filter((each) => alive.includes(each)))).length > 0)
         return 'waiting for the next heartbeats of the other stores'
     }
@@ -264,15 +267,6 @@ export class StoreDrainer {
       await sleep(clock, Math.max(pollIntervalMs, 4 * (now - checkedAt)))
     }
   }
-}
-
-/** Why the region's other stores do not count toward its quorum, such as `; store 3 is busy`. */
-function describeFaults(cluster: ClusterSnapshot, { peers }: PdRegion, stopping: readonly PdStore[]): string {
-  return cluster.stores
-    .filter((each) => !stopping.includes(each) && peers.some(({ store_id }) => store_id === each.store.id))
-    .filter((each) => cluster.faultOf(each) !== undefined)
-    .map((each) => `; store ${each.store.id} ${cluster.faultOf(each)}`)
-    .join('')
 }
 
 function pluralize(count: number, noun: string): string {

@@ -1,4 +1,7 @@
-import type { PdRegion } from '@stratakv/client/pd-http'
+import type { PdRegion } from './pd-responses.ts'
+
+/** A PD that has just started or become the leader lists no leaders or lagging peers. */
+export const isReported = ({ leader }: PdRegion) => Boolean(leader?.store_id)
 
 /**
  * Returns the regions that would lose quorum if `storeId` stopped now, because too many of their other voters are down

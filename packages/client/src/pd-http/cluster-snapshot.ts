@@ -1,11 +1,7 @@
-import {
-  type ClusterProblems,
-  fetchClusterProblems,
-  getStoreDrain,
-  type MemberStatus,
-  type PdRequests,
-} from '@stratakv/client/internal/pd-http'
-import type { PdStore, PdStores } from '@stratakv/client/pd-http'
+import { fetchClusterProblems } from './cluster-status.ts'
+import type { ClusterProblems, MemberStatus } from './cluster-status-report.ts'
+import type { PdRegion, PdStore, PdStores } from './pd-responses.ts'
+import { getStoreDrain, type PdRequests } from './store-drain-client.ts'
 
 /** The stores that these problems name may fail to acknowledge writes. */
 const disablingProblems = ['store-down', 'disk-full', 'replica-lagging']
@@ -26,11 +22,12 @@ export class ClusterSnapshot {
     this.#report = report
   }
 
-  static async fetch(pd: PdRequests): Promise<ClusterSnapshot> {
+  /** @param options.pingsMembers fills `silentMembers`, which takes seconds if a member hangs */
+  static async fetch(pd: PdRequests, { pingsMembers = true } = {}): Promise<ClusterSnapshot> {
     // A store that has a heartbeat in the first response is listed with its member in the second.
     const { stores } = await pd.get<PdStores>('/stores')
     const report = await fetchClusterProblems(pd)
-    const health = await pd.get<readonly { name: string; health: boolean }[]>('/health')
+    const health = pingsMembers ? await pd.get<readonly { name: string; health: boolean }[]>('/health') : []
     return new ClusterSnapshot(
       stores ?? [],
       report,
@@ -50,6 +47,36 @@ export class ClusterSnapshot {
   stoppingWith(id: number): readonly PdStore[] {
     const drained = this.stores.filter((each) => getStoreDrain(each) !== undefined).map(({ store }) => store.id)
     return [id, ...drained].flatMap((each) => this.nodeOf(each))
+  }
+
+  /** The stores that count toward a quorum once `stopping` have stopped. */
+  stayingWithout(stopping: readonly PdStore[]): readonly PdStore[] {
+    const healthy = this.stores.filter((each) => !stopping.includes(each) && this.faultOf(each) === undefined)
+    return healthy.filter((each) => this.findCutOff(each, healthy) === undefined)
+  }
+
+  /** The stores that are down or being removed, and whose replicas PD is not rebuilding elsewhere. */
+  get lostStores(): readonly PdStore[] {
+    const problems = this.#report?.problems ?? []
+    const has = (type: string, id: number) => problems.some((each) => each.type === type && each.store_ids.includes(id))
+    const isRepairStalled = problems.some(({ type }) => type === 'repair-stalled')
+    return this.stores.filter(({ store: { id, state_name } }) =>
+      state_name === 'Offline'
+        ? isRepairStalled || has('removal-blocked', id)
+        : state_name !== 'Up' || has('store-down', id),
+    )
+  }
+
+  /** Why the region's other stores do not count toward its quorum, such as `; store 3 is busy`. */
+  describeFaults({ peers, pending_peers }: PdRegion, stopping: readonly PdStore[]): string {
+    const isBehind = (id: number) => pending_peers?.some(({ store_id }) => store_id === id)
+    return this.stores
+      .filter((each) => !stopping.includes(each) && peers.some(({ store_id }) => store_id === each.store.id))
+      .flatMap((each) => {
+        const fault = this.faultOf(each) ?? (isBehind(each.store.id) ? 'is behind' : undefined)
+        return fault === undefined ? [] : `; store ${each.store.id} ${fault}`
+      })
+      .join('')
   }
 
   membersOf(stores: readonly PdStore[]): readonly MemberStatus[] {
