@@ -105,7 +105,7 @@ export class GcCoordinator {
   #lastSafePoint: Timestamp | undefined
   /** By how much the last run stayed behind its target, in ms. */
   #heldBackMs = 0
-  /** When the first of the consecutive failed runs ended. */
+  /** When the first of the consecutive failed or skipped runs ended. */
   #failingSince: Instant | undefined
   /** Set between scheduled runs. */
   #timer: Timer | undefined
@@ -283,7 +283,10 @@ export class GcCoordinator {
       // progress for external GC if it later becomes the GC leader.
       this.#lastSafePoint = undefined
       this.#heldBackMs = 0
-      this.#failingSince = undefined
+      // Turning GC off holds it back like a failure, unless another program has taken over.
+      const isNeglected = isGcLeader() && (await this.#manager().catch(() => undefined)) === 'built-in'
+      if (isNeglected && this.#failingSince === undefined) logger.info('GC does not run, because gc.enable is false')
+      this.#failingSince = isNeglected ? (this.#failingSince ?? this.#deps.clock.now()) : undefined
       return Math.min(recheckIntervalMs, runIntervalMs)
     }
 

@@ -5,12 +5,14 @@ import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 import { addedBytes, hasUnappliedCommits } from './bounds.ts'
 import { type Movements, noMovements } from './movements.ts'
 import type { ClusterNode } from './nodes.ts'
+import type { Operator } from './operator.ts'
 import { loadBytesPerSecond } from './overwrites.ts'
 import { minuteMs, reserveBytes } from './settings.ts'
 
 export interface FaultContext {
   readonly cluster: SimulatedCluster
   readonly random: SeededRandom
+  readonly operator: Operator
   /** It has a PD member. The other nodes stay healthy, so there is always a quorum. */
   readonly victim: ClusterNode
   readonly others: readonly ClusterNode[]
@@ -20,6 +22,8 @@ export interface FaultContext {
 export interface LastingFault {
   /** For each list, the health report must have a problem of one of these types that names the victim. */
   readonly expectedProblems: readonly (readonly string[])[]
+  /** True if the victim may fail at any moment, so that no tool can tell when it is safe to stop another node. */
+  readonly isUnpredictable?: boolean
   /** The most that may move within this time of the fault, while the operator does nothing. Default: no bound. */
   maxMovements?(elapsedMs: number): Movements
   /** Called regularly while the fault lasts. True as long as it has had no effect, so that there is nothing to report. */

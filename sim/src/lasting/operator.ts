@@ -18,8 +18,8 @@ export class Operator {
   constructor(cluster: SimulatedCluster) {
     this.#cluster = cluster
     const pd = {
-      get: <T>(path: string) => this.#request('GET', path) as Promise<T>,
-      change: async (method: string, path: string, body?: unknown) => void (await this.#request(method, path, body)),
+      get: <T>(path: string) => this.request('GET', path) as Promise<T>,
+      change: async (method: string, path: string, body?: unknown) => void (await this.request(method, path, body)),
     }
     this.#drainer = new StoreDrainer({ pd, clock: cluster.clock, onProgress() {} })
   }
@@ -29,7 +29,7 @@ export class Operator {
     if (action.kind === 'stratakv')
       throw new Error(`${type} advises "stratakv ${action.args.join(' ')}", which no simulated fault calls for`)
     if (action.kind !== 'pd-request') return false
-    await this.#request(action.method, action.path, action.body)
+    await this.request(action.method, action.path, action.body)
     return true
   }
 
@@ -73,7 +73,7 @@ export class Operator {
   }
 
   /** Calls the leader's HTTP API. Waits if an election is in progress, as an operator would. */
-  async #request(method: string, url: string, body?: unknown): Promise<unknown> {
+  async request(method: string, url: string, body?: unknown): Promise<unknown> {
     const cluster = this.#cluster
     const findLeader = () => cluster.pdLeaderMachine?.http
     for (let attempt = 0; attempt < 30 && findLeader() === undefined; attempt++) await sleep(cluster.clock, 1000)

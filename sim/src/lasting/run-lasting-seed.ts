@@ -8,11 +8,21 @@ import { boundaryKey } from '../world/region-keys.ts'
 import { SimulatedCluster } from '../world/simulated-cluster.ts'
 import { backlogMs, findExceededBound } from './bounds.ts'
 import { type LastingFault, lastingFaults } from './faults.ts'
+import { mistakes } from './mistakes.ts'
 import { watchMovements } from './movements.ts'
 import { ClusterNode } from './nodes.ts'
 import { Operator } from './operator.ts'
 import { loadBytesPerSecond, Overwrites, splitKeys } from './overwrites.ts'
-import { diskBytes, maxBacklogMs, maxDetectionMs, maxRecoveryMs, minuteMs, storeConfig } from './settings.ts'
+import { PropertyChecker } from './properties.ts'
+import {
+  diskBytes,
+  maxBacklogMs,
+  maxDetectionMs,
+  maxRecoveryMs,
+  minuteMs,
+  stableUptimeMs,
+  storeConfig,
+} from './settings.ts'
 
 const checkIntervalMs = 5000
 /** Some outlast `max-peer-down-duration` and `max-store-down-time`, after which PD replaces a store's replicas. */
@@ -21,7 +31,7 @@ const faultMinutes = [5, 5, 15, 15, 45, 120]
 const slowRestart = 'restart with a backlog'
 /** Nothing may move during these, so the leaders must have returned from the previous fault. */
 const faultsWithoutEffect = ['brief disk pauses', 'equally slow disks']
-const faultNames = [...Object.keys(lastingFaults), slowRestart]
+const faultNames = [...Object.keys(lastingFaults), slowRestart, ...Object.keys(mistakes)]
 
 /**
  * Simulates a cluster in which one node at a time is broken for a long time, while the others form a quorum. (The
@@ -65,6 +75,7 @@ class LastingRun {
   readonly #options: SeedOptions
   readonly #onProgress: () => void
   readonly #operator: Operator
+  readonly #properties: PropertyChecker
   readonly #violations: string[] = []
   #nodes: ClusterNode[] = []
   /** Runs with each check while a fault lasts. */
@@ -88,6 +99,7 @@ class LastingRun {
     })
     this.workload = new Overwrites(this.cluster)
     this.#operator = new Operator(this.cluster)
+    this.#properties = new PropertyChecker(this.cluster)
     this.cluster.raftChecker.onLeaderTransfer = (regionId, storeId) => {
       const target = this.cluster.machineOf(storeId)!
       const leftMs = Math.round(backlogMs(target, regionId))
@@ -143,7 +155,8 @@ class LastingRun {
   async #endure(name: string, victim: ClusterNode): Promise<void> {
     const { cluster } = this
     const others = this.#nodes.filter((node) => node !== victim)
-    const fault = await lastingFaults[name]!({ cluster, random: this.#random, victim, others })
+    const context = { cluster, random: this.#random, operator: this.#operator, victim, others }
+    const fault = await (name in mistakes ? this.#await(mistakes[name]!(context)) : lastingFaults[name]!(context))
     const startedAt = cluster.clock.now()
     const durationMs = minuteMs * (this.#options.minutes ?? pick(this.#random, faultMinutes))
     const endsAt = startedAt + durationMs
@@ -165,7 +178,8 @@ class LastingRun {
       if (excess !== undefined) throw new Error(`with "${name}", ${excess}`)
     }
 
-    const actions = [() => this.#followAdvice(), () => this.#restartByRunbook(pick(this.#random, others), minuteMs)]
+    const restartOther = () => this.#restartByRunbook(pick(this.#random, others), minuteMs)
+    const actions = fault.isUnpredictable ? [async () => {}] : [() => this.#followAdvice(), restartOther]
     while (cluster.clock.now() < endsAt) {
       await this.#advance(Math.min(endsAt - cluster.clock.now(), randomBelow(this.#random, durationMs / 2)))
       if (cluster.clock.now() < endsAt) await pick(this.#random, actions)()
@@ -180,7 +194,7 @@ class LastingRun {
       await this.#advanceUntil(maxRecoveryMs, () => (stateOf() === 'tombstone' ? undefined : 'a removal has not ended'))
       store.replaceDisk()
     }
-    await fault.end()
+    await (name in mistakes ? this.#await(Promise.resolve(fault.end())) : fault.end())
     victim.start()
   }
 
@@ -226,12 +240,14 @@ class LastingRun {
     await this.#advance(2 * minuteMs)
   }
 
-  #awaitHealthy(when: string): Promise<void> {
-    return this.#advanceUntil(maxRecoveryMs, () => {
-      const problems = this.#problems()
+  async #awaitHealthy(when: string): Promise<void> {
+    const findProblem = (tolerated?: string) => {
+      const problems = this.#problems()?.filter(({ type }) => type !== tolerated)
       const isUp = this.cluster.machines.every(({ running }) => running !== undefined)
       return isUp && problems?.length === 0 ? undefined : `not healthy ${when}: ${describeProblems(problems)}`
-    })
+    }
+    await this.#advanceUntil(maxRecoveryMs, () => findProblem('store-restarting'))
+    await this.#advanceUntil(stableUptimeMs + minuteMs, findProblem)
   }
 
   /** `undefined` while PD has no leader. */
@@ -270,6 +286,7 @@ class LastingRun {
         [...this.#violations, ...workload.violations, ...observedViolations(cluster)][0] ??
         workload.findStall() ??
         (await findExceededBound(cluster)) ??
+        (this.#nodes.length > 0 ? this.#properties.check(this.#problems()) : undefined) ??
         (await this.#checkFault?.())
       if (violation !== undefined) throw new Error(violation)
     }

@@ -18,8 +18,11 @@ export const storeConfig = {
   'raftstore.raft-log-gc-size-limit': maxRegionLogBytes,
   'raft-engine.purge-threshold': logPurgeThresholdBytes,
   'raft-engine.target-file-size': KiB(64),
+  // The simulated clients send no user agent, so GC would keep their snapshots for a day.
+  'gc.snapshot-idle-timeout': 0,
   'gc.life-time': 2 * minuteMs,
   'gc.run-interval': 2 * minuteMs,
+  'gc.blocked-threshold': 3 * minuteMs,
 } as const
 
 /** A client that can reach a quorum completes an operation in this time. It covers two elections and their backoff. */
@@ -28,5 +31,7 @@ export const maxStallMs = 90_000
 export const maxDetectionMs = 4 * minuteMs
 /** The health report is clean this long after a fault has ended. */
 export const maxRecoveryMs = 10 * minuteMs
+/** A node that kept restarting is reported until it has been up for this long. */
+export const stableUptimeMs = 10 * minuteMs
 /** A replica whose backlog takes longer than this to apply must get no leader, and does not count as caught up. */
 export const maxBacklogMs = 5000

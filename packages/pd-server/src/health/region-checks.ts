@@ -190,7 +190,8 @@ function singlePointsOfFailure(survey: ClusterSurvey): Diagnosis[] {
       .find((node) => !formsQuorum(region, ({ storeId }) => !node.includes(storeId)))
   // Moving a replica within a machine gives it two voters for a moment.
   const view = pd.coordinator.currentView()
-  const isMoving = ({ id, peers }: Region) => view.hasOperator(id) && peers.length > minSafeVoterCount
+  const isMoving = ({ id, peers }: Region) =>
+    view.hasOperator(id) && peers.filter(({ role }) => role !== 'learner').length > minSafeVoterCount
   const fragile = pd.regions
     .scan(emptyBytes, emptyBytes, 0)
     .map(({ region }) => region)

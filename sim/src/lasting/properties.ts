@@ -1,0 +1,115 @@
+import { physicalMs, type Region } from '@stratakv/core'
+import type { ClusterProblem } from '@stratakv/pd-server'
+import type { SimulatedCluster } from '../world/simulated-cluster.ts'
+import type { StoreMachine, StoreProcess } from '../world/simulated-store.ts'
+import { minuteMs, storeConfig } from './settings.ts'
+
+/** The report must not be clean once a property has been false for this long. PD itself waits for three minutes. */
+const maxUnnoticedMs = 6 * minuteMs
+/** A problem may be reported this long after its property was last in doubt. PD learns of changes from heartbeats. */
+const maxStaleMs = 3 * minuteMs
+const hourMs = 60 * minuteMs
+
+/** Between these two, a report may go either way. */
+interface Verdict {
+  readonly isFalse: boolean
+  readonly isInDoubt: boolean
+}
+
+/**
+ * Computes the properties of a healthy cluster from the stores themselves, and compares PD's report with them. The fourth
+ * one, that all addresses belong to one cluster, is checked by `doctor`, which does not run here.
+ */
+export class PropertyChecker {
+  readonly #cluster: SimulatedCluster
+  /** By the type of problem that denies the property. */
+  readonly #history = new Map<string, { trueAt: number; doubtedAt: number }>()
+  readonly #processes = new Map<StoreMachine, { last: StoreProcess | undefined; restartedAt: number[] }>()
+  #excessLeaders = 0
+  #gcAgeMs = 0
+
+  constructor(cluster: SimulatedCluster) {
+    this.#cluster = cluster
+  }
+
+  /** Must be called every few seconds. Returns a violation. */
+  check(problems: readonly ClusterProblem[] | undefined): string | undefined {
+    const now = this.#cluster.clock.now()
+    for (const [type, { isFalse, isInDoubt }] of Object.entries(this.#verdicts())) {
+      const history = this.#history.get(type) ?? { trueAt: now, doubtedAt: now }
+      this.#history.set(type, history)
+      if (!isFalse) history.trueAt = now
+      if (isInDoubt) history.doubtedAt = now
+
+      if (problems?.length === 0 && now - history.trueAt > maxUnnoticedMs)
+        return `the report is clean, but lacks ${type}`
+      const reported = problems?.find((problem) => problem.type === type)
+      if (reported !== undefined && now - history.doubtedAt > maxStaleMs) return `a false alarm: ${reported.message}`
+    }
+    return undefined
+  }
+
+  #verdicts(): Record<string, Verdict> {
+    const running = this.#cluster.machines.flatMap(({ running }) => running ?? [])
+    const regions = running.flatMap(({ node }) => node.store.leaderRegions)
+    const votersOf = ({ peers }: Region) => peers.filter(({ role }) => role !== 'learner')
+    // Each store has a machine of its own, and there are at least three.
+    const isFragile = regions.some((region) => votersOf(region).length < 3)
+    const runningIds = running.map(({ node }) => node.store.storeId)
+    const isDegraded = regions.some((region) => votersOf(region).some(({ storeId }) => !runningIds.includes(storeId)))
+    const isLeaving = this.#cluster.pd
+      .storeRecords({ includeTombstones: false })
+      .some(({ meta }) => meta.state !== 'up')
+    const isSilent = runningIds.some((id) => !this.#cluster.pd.isStoreReachable(id))
+
+    return {
+      'single-point-of-failure': { isFalse: isFragile, isInDoubt: isFragile },
+      'store-restarting': this.#restarts(),
+      // A repair that is needed and stands still also leaves a region fragile, or a store down.
+      'repair-stalled': { isFalse: false, isInDoubt: isFragile || isDegraded || isLeaving || isSilent },
+      'balancing-stalled': this.#balance(running),
+      'gc-blocked': this.#gc(),
+    }
+  }
+
+  #restarts(): Verdict {
+    const now = this.#cluster.clock.now()
+    for (const machine of this.#cluster.machines) {
+      const seen = this.#processes.get(machine) ?? { last: machine.running, restartedAt: [] }
+      this.#processes.set(machine, seen)
+      if (machine.running !== undefined && machine.running !== seen.last) seen.restartedAt.push(now)
+      seen.last = machine.running ?? seen.last
+    }
+    const mostWithin = (ms: number) =>
+      Math.max(
+        ...[...this.#processes.values()].map(({ restartedAt }) => restartedAt.filter((at) => now - at < ms).length),
+      )
+    return { isFalse: mostWithin(5 * minuteMs) >= 3, isInDoubt: mostWithin(hourMs) >= 3 }
+  }
+
+  /** Counts only pairs of stores that share most regions, because a leader cannot move anywhere else. */
+  #balance(running: readonly StoreProcess[]): Verdict {
+    const stores = running.map(({ node: { store } }) => ({ id: store.storeId, led: store.leaderRegions }))
+    const excess = (slack: number, minShared: number) =>
+      stores.flatMap((high) =>
+        stores.flatMap((low) => {
+          const shared = high.led.filter(({ peers }) => peers.some(({ storeId }) => storeId === low.id))
+          const count = high.led.length - 2 * low.led.length - slack
+          return count > 0 && shared.length >= minShared ? count : []
+        }),
+      )
+    const work = Math.max(0, ...excess(12, 5))
+    const hasMoved = work < this.#excessLeaders
+    this.#excessLeaders = work
+    return { isFalse: work > 0 && !hasMoved, isInDoubt: excess(8, 1).length > 0 }
+  }
+
+  #gc(): Verdict {
+    const { pd, pdLeaderMachine } = this.#cluster
+    if (pdLeaderMachine !== undefined)
+      this.#gcAgeMs = pd.unixMs() - Math.max(physicalMs(pd.gc.gcSafePoint), pd.bootstrapTimeMs ?? 0)
+    const dueMs = storeConfig['gc.life-time'] + storeConfig['gc.blocked-threshold']
+    // A run takes 100 s, and the next one follows after the interval.
+    return { isFalse: this.#gcAgeMs > dueMs + 2 * storeConfig['gc.run-interval'], isInDoubt: this.#gcAgeMs > dueMs }
+  }
+}
