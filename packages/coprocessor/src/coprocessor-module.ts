@@ -1,6 +1,6 @@
 import { KiB, type MaybePromise, MiB, type RangeScan, type RpcCall, runSteps } from '@stratakv/core'
 import { type Request, Response } from '@stratakv/proto/coprocessor'
-import { ExecDetailsV2, ScanDetailV2, TimeDetail } from '@stratakv/proto/kvrpcpb'
+import { CommandPri, ExecDetailsV2, ScanDetailV2, TimeDetail } from '@stratakv/proto/kvrpcpb'
 import { defineModule, keyTypes, type Module, type ModuleContext, type Store } from '@stratakv/server'
 import { coprocessorMetrics } from './coprocessor-metrics.ts'
 import { DataVersions } from './data-versions.ts'
@@ -173,7 +173,13 @@ export function coprocessor(): Module<void> {
         const pool = await workers
         const maxMs =
           request.context?.maxExecutionDurationMs || config.current['server.end-point-request-max-handle-duration']
-        return pool.use({ timeoutMs: startedAt + maxMs - clock.now(), signal: call.signal }, async (worker) => {
+        const turn = {
+          timeoutMs: startedAt + maxMs - clock.now(),
+          signal: call.signal,
+          statementId: request.startTs,
+          isLowPriority: request.tp !== executors!.requestType.dag || request.context?.priority === CommandPri.Low,
+        }
+        return pool.use(turn, async (worker) => {
           const task = await worker.parse(request, dialect)
           let result: (TaskResult & ScanCounts) | undefined
           const run = async (scan: RangeScan) => (result = await worker.run(scan))

@@ -14,7 +14,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { type SignatureName, signatures } from '../src/functions/signatures.ts'
 import { StepTooLargeError } from '../src/step-budget.ts'
 import type { WorkerLimits } from '../src/worker/protocol.ts'
-import { WorkerPool } from '../src/worker/worker-pool.ts'
+import { WorkerPool, type WorkerRequest } from '../src/worker/worker-pool.ts'
 import { workerProgram } from '../src/worker/worker-program.ts'
 import { resultValues } from './support/datums.ts'
 import { type Pair, readRecordings, runInline, runOnPairs, scanOf } from './support/recording.ts'
@@ -82,9 +82,9 @@ describe('a worker process', { tags: 'long' }, () => {
     const run = (
       request: Request,
       pairs: readonly Pair[] = smallRows,
-      { timeoutMs = 600_000, signal = new AbortController().signal } = {},
+      options: Partial<WorkerRequest> = {},
     ) =>
-      pool.use({ timeoutMs, signal }, async (worker) => worker.run(scanOf(await worker.parse(request, '6.1'), pairs)))
+      pool.use({ timeoutMs: 600_000, signal: new AbortController().signal, ...options }, async (worker) => worker.run(scanOf(await worker.parse(request, '6.1'), pairs)))
     return { pool, run }
   }
 
@@ -117,13 +117,23 @@ describe('a worker process', { tags: 'long' }, () => {
     await expect(run(select())).rejects.toMatchObject({ code: 'COPROCESSOR_WORKER_FAILED' })
   })
 
+  it.each([
+    ['one statement has many requests', { statementId: 1 }],
+    ['many statements are long', {}],
+  ])('is available for a short request while %s', async (_, options) => {
+    const { run } = start()
+    for (let count = 0; count < 4; count++) run(endless, smallRows, options).catch(() => {})
+    expect(resultValues((await run(select())).data)).toEqual(['1'])
+  })
+
   it('is awaited until the deadline, and is freed by a cancellation or by closing', async () => {
     const { pool, run } = start()
     const controller = new AbortController()
-    const cancelled = run(endless, smallRows, { signal: controller.signal }).catch(String)
-    const closed = run(endless).catch(String)
-    const waiting = run(select())
-    await expect(run(select(), smallRows, { timeoutMs: 1 })).rejects.toThrow(/deadline is exceeded/)
+    const statementId = 1
+    const cancelled = run(endless, smallRows, { statementId, signal: controller.signal }).catch(String)
+    const closed = run(endless, smallRows, { statementId }).catch(String)
+    const waiting = run(select(), smallRows, { statementId })
+    await expect(run(select(), smallRows, { statementId, timeoutMs: 1 })).rejects.toThrow(/deadline is exceeded/)
 
     controller.abort()
     expect(await cancelled).toMatch(/cancelled/)

@@ -8,7 +8,7 @@ import { DagTask } from './dag.ts'
 import type { Task } from './scan-loop.ts'
 
 /** The values of `Request.tp`, from TiDB's `kv/kv.go`. */
-const requestType = { dag: 103, analyze: 104, checksum: 105 } as const
+export const requestType = { dag: 103, analyze: 104, checksum: 105 } as const
 
 /** Decodes a request. @throws CoprocessorError, ProtoDecodeError */
 export function parseTask(request: Request, deps: EvaluationDeps & { readonly checksum: Checksum }): Task {
