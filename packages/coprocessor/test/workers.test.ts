@@ -79,12 +79,10 @@ describe('a worker process', { tags: 'long' }, () => {
   function start(limits: Partial<WorkerLimits> = {}, program = workerProgram) {
     const pool = new WorkerPool(systemClock(), program, { maxStepMs: 600_000, maxMemoryBytes: MiB(512), ...limits })
     onTestFinished(() => pool.close())
-    const run = (
-      request: Request,
-      pairs: readonly Pair[] = smallRows,
-      options: Partial<WorkerRequest> = {},
-    ) =>
-      pool.use({ timeoutMs: 600_000, signal: new AbortController().signal, ...options }, async (worker) => worker.run(scanOf(await worker.parse(request, '6.1'), pairs)))
+    const run = (request: Request, pairs: readonly Pair[] = smallRows, options: Partial<WorkerRequest> = {}) =>
+      pool.use({ timeoutMs: 600_000, signal: new AbortController().signal, ...options }, async (worker) =>
+        worker.run(scanOf(await worker.parse(request, '6.1'), pairs)),
+      )
     return { pool, run }
   }
 

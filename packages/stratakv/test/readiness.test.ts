@@ -19,7 +19,9 @@ async function cluster({ storeCount = 3, replicaCount = 3 } = {}) {
     behind = [] as number[],
     storeStats = {} as Record<number, Partial<StoreStats>>,
   } = {}) {
-    const fields: Partial<RegionHeartbeat> = { pendingPeers: only.peers.filter(({ storeId }) => behind.includes(storeId)) }
+    const fields: Partial<RegionHeartbeat> = {
+      pendingPeers: only.peers.filter(({ storeId }) => behind.includes(storeId)),
+    }
     await sample.clock.advance(30_000)
     for (const id of ids) if (!silent.includes(id)) await sample.pd.storeHeartbeat({ ...stats(id), ...storeStats[id] })
     await sample.pd.regionHeartbeat(report(only, fields))

@@ -178,7 +178,7 @@ describe('a configuration', { tags: 'long' }, () => {
 })
 
 describe('shutdown', () => {
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+  for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
     it(`by ${signal} under load is clean and loses no acknowledged write`, async () => {
       await using node = await start()
       const keys = await writeUntilBroken(node, 32, (count) => {

@@ -132,7 +132,10 @@ export class WorkerPool {
   #dispatch(): void {
     for (let turn = this.#nextTurn(); turn !== undefined; turn = this.#nextTurn()) {
       const idle = [...this.#idle.keys()].findLast(({ isReusable }) => isReusable)
-      if (idle === undefined && this.#workers.size >= maxWorkerCount) return this.#preemptFor(turn)
+      if (idle === undefined && this.#workers.size >= maxWorkerCount) {
+        this.#preemptFor(turn)
+        return
+      }
       this.#waiting.delete(turn)
       if (idle !== undefined) this.#removeIdle(idle)
       try {
