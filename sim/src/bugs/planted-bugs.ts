@@ -238,7 +238,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     summary: 'a store that is shutting down waits indefinitely for unreachable stores',
     file: 'server/src/store/open-store.ts',
     find: 'void raftStore.close().catch(() => {})',
-    replacement: '',
+    replacement: 'undefined',
     seedOptions: { features: ['ledger', 'restarts'], only: true, fault: 'store closed without quorum' },
   },
   {

@@ -147,6 +147,19 @@ class SimulatedTransport implements Transport {
         throw new SnapshotInterruptedError(self.storeId, { cause })
       }
     }
+    // A sender that dies while it reads its engine yields no further chunk, but its connection breaks.
+    async function* untilAborted(source: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
+      try {
+        for (;;) {
+          const next = await Promise.race([source.next(), aborted])
+          if (typeof next === 'string') throw new SnapshotInterruptedError(self.storeId)
+          if (next.done) return
+          yield next.value
+        }
+      } finally {
+        source.return(undefined).catch(() => {})
+      }
+    }
     let abort: () => void = () => {}
     const aborted = new Promise<SnapshotOutcome>((resolve) => {
       abort = () => resolve(this.#isClosed ? 'closed' : 'unreachable')
@@ -154,7 +167,7 @@ class SimulatedTransport implements Transport {
     for (const side of [this, target]) side.#snapshotAborts.add(abort)
     try {
       await target.#deps.process.waitUntilRunning()
-      const receiving = target.#receiver!.onSnapshot(this.storeId, header.slice(), chunks()).then(
+      const receiving = target.#receiver!.onSnapshot(this.storeId, header.slice(), untilAborted(chunks())).then(
         (): SnapshotOutcome => 'accepted',
         (error: unknown): SnapshotOutcome => {
           if (hasSourceFailed) return 'source-failed'
