@@ -6,7 +6,7 @@ import { benches } from '../src/registry.ts'
 
 const directory = join(import.meta.dirname, '..', 'results')
 /** Remove a name from this list when its first results are recorded. */
-const notYetRecorded = ['failover', 'false-alarms']
+const notYetRecorded = ['false-alarms']
 const names = benches.map(({ name }) => name).filter((name) => !notYetRecorded.includes(name))
 
 it('has one results file for each benchmark, and no other', () => {

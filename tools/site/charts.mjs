@@ -59,8 +59,9 @@ function describeEffect({ ratio, low, high, measurable }) {
   return measurable ? numbers : `no measurable difference, ${numbers}`
 }
 
-function drawGroup({ label, bars, effect }, series) {
-  const largest = Math.max(...bars.map(({ value }) => Math.abs(value)))
+const largestOf = (bars) => Math.max(...bars.map(({ value }) => Math.abs(value)))
+
+function drawGroup({ label, bars, effect }, series, largest = largestOf(bars)) {
   const isOurs = (bar) => (series ? bar.impl === [...series.keys()][0] : bar === bars[0])
   const [ours, ...others] = bars
   const isWorse =
@@ -83,19 +84,21 @@ function drawGroup({ label, bars, effect }, series) {
  * @param {string} chart.results the name of the benchmark
  * @param {Map<string, string>} [chart.cases] labels by case. Default: all cases.
  * @param {Map<string, string>} [chart.series] labels by implementation, ours first. Default: all implementations.
+ * @param {boolean} [chart.hasOneScale] draws all cases to the same scale
  * @param {number} [chart.run] considers only the run at this position in the file, counted from 1
  * @param {(file: string) => string} linkToFile publishes a file of the repository, and returns its path on the site
  */
-export function drawChart({ results, cases, series, run: number, ...unknown }, linkToFile) {
+export function drawChart({ results, cases, series, hasOneScale, run: number, ...unknown }, linkToFile) {
   if (Object.keys(unknown).length > 0) throw new Error(`unknown chart fields: ${Object.keys(unknown)}`)
   const candidates = runs.filter((run) => run.bench === results && (number === undefined || run.number === number))
   for (const run of candidates) {
     const groups = groupsOf(run, { cases, series })
     if (groups === undefined) continue
-    const body = groups.map((group) => drawGroup(group, series)).join('')
+    const largest = hasOneScale ? largestOf(groups.flatMap(({ bars }) => bars)) : undefined
+    const body = groups.map((group) => drawGroup(group, series, largest)).join('')
     const caption = [
       `<code>npm run bench -- ${run.bench}</code> on ${run.date}, commit ${run.commit}: ${escapeHtml(run.cpu)}, ${run.cpuCount} cores, Node ${run.node}.`,
-      groups.length > 1 ? 'Each group has its own scale.' : '',
+      groups.length > 1 && !hasOneScale ? 'Each group has its own scale.' : '',
       body.includes('ours worse') ? 'Orange: a baseline is better.' : '',
       cases ? `<a href="${base}benchmarks/${run.bench}.html">All results</a> ·` : '',
       `<a href="${base}${linkToFile(run.file).slice(1)}">Raw data</a>`,
