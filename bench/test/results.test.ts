@@ -5,9 +5,7 @@ import { expect, it } from 'vitest'
 import { benches } from '../src/registry.ts'
 
 const directory = join(import.meta.dirname, '..', 'results')
-/** Remove a name from this list when its first results are recorded. */
-const notYetRecorded = ['false-alarms']
-const names = benches.map(({ name }) => name).filter((name) => !notYetRecorded.includes(name))
+const names = benches.map(({ name }) => name)
 
 it('has one results file for each benchmark, and no other', () => {
   expect(readdirSync(directory).sort()).toEqual(names.map((name) => `${name}.jsonl`).sort())
