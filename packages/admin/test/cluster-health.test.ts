@@ -75,6 +75,13 @@ it('names a store whose status port is closed, and accepts its different electio
   ])
 })
 
+it('reports a store of version 0.2.0, which registers no Git hash, beside a later one', async () => {
+  const { nodes, cluster, pd } = await startCluster(3)
+  for (const [index, { store }] of nodes.entries())
+    await pd.putStore({ ...pd.storeRecord(store.storeId)!.meta, gitHash: index === 0 ? '' : 'abc' })
+  expect(await inspectCluster(cluster)).toMatchObject([{ code: 'MIXED_VERSIONS' }])
+})
+
 it('names a store that a failure has stopped, although its process responds', async () => {
   const { nodes, cluster } = await startCluster(3)
   internalsOf(nodes[2]!.store).raftStore.failAsRemoved()

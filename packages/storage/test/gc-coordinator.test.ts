@@ -232,6 +232,17 @@ describe('the schedule', () => {
     expect(lines).toEqual(['advanced the GC safe point'])
   })
 
+  it('counts the time for which it is turned off as lag, unless an application manages GC', async () => {
+    coordinator.update({ isEnabled: false, lifeTimeMs: 10 * minute, runIntervalMs: 10 * minute })
+    coordinator.start()
+    await clock.advance(31 * minute)
+    expect(coordinator.lagMs).toBe(30 * minute)
+
+    await pd.gc.setExternal(true)
+    await clock.advance(minute)
+    expect(coordinator.lagMs).toBe(0)
+  })
+
   it('retries a minute after a failure', async () => {
     resolve = () => Promise.reject(new Error('a region does not respond'))
     coordinator.start()

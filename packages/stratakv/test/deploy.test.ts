@@ -45,6 +45,12 @@ it('every grace period covers a shutdown, and the drain before it', () => {
   for (const each of Object.values(services)) expect(parseDuration(each.stop_grace_period)).toBeGreaterThan(shutdownMs)
 })
 
+it('the containers have a writable temporary directory, although their root is read-only', () => {
+  for (const each of Object.values(services)) expect(each).toMatchObject({ tmpfs: ['/tmp'] })
+  expect(podSpec.containers[0].volumeMounts).toContainEqual({ name: 'tmp', mountPath: '/tmp' })
+  expect(podSpec.volumes).toContainEqual({ name: 'tmp', emptyDir: {} })
+})
+
 it('the Service and the disruption budget select the pods', () => {
   const { labels } = statefulSet.spec.template.metadata
   for (const selector of [
