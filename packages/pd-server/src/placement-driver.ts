@@ -442,7 +442,12 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /** @throws PD_NOT_BOOTSTRAPPED, PD_INVALID_STORE, PD_DUPLICATE_STORE_ADDRESS, PD_STORE_TOMBSTONE */
   async putStore(store: StoreMeta): Promise<void> {
-    return this.#runSerialized(() => this.#cluster.putStore(store))
+    return this.#runSerialized(async () => {
+      const count = this.storeRecords({ includeTombstones: true }).length
+      await this.#cluster.putStore(store)
+      if (this.storeRecords({ includeTombstones: true }).length > count)
+        this.health.onJoin(this.servingTime.elapsedMs())
+    })
   }
 
   /**

@@ -231,6 +231,12 @@ describe('a region that does not survive the loss of one node', () => {
     expect(it.problem(type).advice.action).toEqual({ kind: 'wait' })
   })
 
+  it('is reported at once by a PD that has restarted', async () => {
+    const it = await unreplicated(3, ({ request }) => request('POST', '/config', { 'replica-schedule-limit': 0 }))
+    await it.sample.reopen()
+    expect(it.types()).toContain(type)
+  })
+
   it('calls for a third machine if there are two', async () => {
     const it = await unreplicated(2, ({ request }) => request('POST', '/config', { 'max-replicas': 1 }))
     expect(it.problem(type).advice.action).toEqual({ kind: 'add-store' })

@@ -25,7 +25,6 @@ const maxBusyMs = 60_000
 type Symptom = keyof typeof symptoms
 
 interface StoreHistory {
-  readonly firstSeenMs: number
   /** The first heartbeat after the store's latest restart or silence. */
   readonly upSinceMs: number
   readonly lastSeenMs: number
@@ -42,6 +41,7 @@ export class HealthHistory {
   readonly #stores = new Map<StoreId, StoreHistory>()
   /** Only regions with a pending or down peer have an entry. */
   readonly #laggingSinceMs = new Map<RegionId, ReadonlyMap<StoreId, number>>()
+  #lastJoinMs = Number.NEGATIVE_INFINITY
 
   /** @param before the store's record without this heartbeat */
   onStoreHeartbeat(before: StoreRecord, stats: StoreStats, unixMs: number, nowMs: number): void {
@@ -53,7 +53,6 @@ export class HealthHistory {
     const busyMs = (continued?.busyMs ?? 0) + (continued?.symptomSinceMs.has('busy') ? elapsedMs : -elapsedMs)
 
     this.#stores.set(stats.storeId, {
-      firstSeenMs: known?.firstSeenMs ?? nowMs,
       upSinceMs: continued?.upSinceMs ?? nowMs,
       lastSeenMs: nowMs,
       busyMs: Math.min(Math.max(0, busyMs), maxBusyMs),
@@ -75,9 +74,14 @@ export class HealthHistory {
     this.#laggingSinceMs.delete(id)
   }
 
-  /** When this PD instance last saw a store for the first time; 0 if it has seen none. */
+  /** Must be called when a new store has registered. */
+  onJoin(nowMs: number): void {
+    this.#lastJoinMs = nowMs
+  }
+
+  /** `-Infinity` if no store has joined under this PD instance. */
   get lastJoinMs(): number {
-    return Math.max(0, ...[...this.#stores.values()].map(({ firstSeenMs }) => firstSeenMs))
+    return this.#lastJoinMs
   }
 
   /** `Infinity` before the store's first heartbeat. */

@@ -179,8 +179,8 @@ function explainSharedLocation(survey: ClusterSurvey, rule: PlacementRule): Advi
 /** Finds regions whose voters are placed so that one node takes their quorum with it. Faults of stores do not count. */
 function singlePointsOfFailure(survey: ClusterSurvey): Diagnosis[] {
   const { pd, nodes, stores } = survey
-  if (!expectsReplicas(survey)) return []
   const voterCount = pd.rules.index.peerCount({ startKey: emptyBytes, endKey: emptyBytes }, 'voter')
+  if (survey.isSingleMachine || (voterCount >= minSafeVoterCount && !expectsReplicas(survey))) return []
   if (survey.hasOnlyHealthyReplicas && nodes.length === stores.length && voterCount >= minSafeVoterCount) return []
 
   const nodeOf = new Map(nodes.flatMap((node) => node.map((id) => [id, node])))
