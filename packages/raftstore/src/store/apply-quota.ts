@@ -1,4 +1,5 @@
 import { MiB } from '@stratakv/core'
+import type { Replica } from '../replica/replica.ts'
 import type { LogGcDriver } from './log-gc-driver.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
@@ -9,6 +10,8 @@ const maxTotalBytes = MiB(256)
 export class ApplyQuota {
   readonly #replicas: ReplicaTable
   readonly #logGc: Pick<LogGcDriver, 'options'>
+  /** The replicas that may have entries to apply. Visiting all of them would be a large part of an idle store's work. */
+  readonly #active = new Set<Replica>()
   /** Each backlogged region's share of the total; Infinity while the total is within its limit. */
   #shareBytes = Number.POSITIVE_INFINITY
 
@@ -22,18 +25,24 @@ export class ApplyQuota {
     return Math.min(this.#shareBytes, this.#logGc.options.maxBytes / 2)
   }
 
+  /** Must be called for each Ready, since a log grows only with one. */
+  onReady(replica: Replica): void {
+    this.#active.add(replica)
+  }
+
   /** Call it periodically. */
   update(): void {
     let totalBytes = 0
-    let regionCount = 0
-    for (const { log, progress } of this.#replicas.values()) {
-      const bytes = log.bytesBetween(progress.applied.index, log.lastIndex())
+    for (const replica of this.#active) {
+      const { regionId, log, progress } = replica
+      const isCurrent = this.#replicas.get(regionId) === replica
+      const bytes = isCurrent ? log.bytesBetween(progress.applied.index, log.lastIndex()) : 0
       totalBytes += bytes
-      if (bytes > 0) regionCount++
+      if (bytes === 0) this.#active.delete(replica)
     }
 
     const limitBytes = Math.min(maxTotalBytes, this.#logGc.options.maxStoreBytes / 2)
     // The shares apply from half of the limit, because the regions that are below theirs keep growing.
-    this.#shareBytes = totalBytes > limitBytes / 2 ? limitBytes / 2 / regionCount : Number.POSITIVE_INFINITY
+    this.#shareBytes = totalBytes > limitBytes / 2 ? limitBytes / 2 / this.#active.size : Number.POSITIVE_INFINITY
   }
 }

@@ -4,6 +4,7 @@ import type { Replica } from '../replica/replica.ts'
 import type { ReplicaReady } from '../replica/replica-options.ts'
 import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import type { ApplyLoop } from './apply-loop.ts'
+import type { ApplyQuota } from './apply-quota.ts'
 import type { Inbox } from './inbox.ts'
 import type { LogWriter } from './log-writer.ts'
 import type { RaftStoreMetrics } from './raft-store-metrics.ts'
@@ -34,6 +35,7 @@ export interface RaftPollerDeps {
   readonly snapshots: SnapshotManager
   readonly writer: LogWriter
   readonly applyLoop: ApplyLoop
+  readonly applyQuota: Pick<ApplyQuota, 'onReady'>
   readonly transport: PeerTransport
   readonly metrics: RaftStoreMetrics
   /** Runs a function soon, but not synchronously. */
@@ -126,8 +128,9 @@ export class RaftPoller {
   }
 
   #handleReady(replica: Replica, ready: ReplicaReady): void {
-    const { isStopped, writer, lifecycle, applyLoop } = this.#deps
+    const { isStopped, writer, lifecycle, applyLoop, applyQuota } = this.#deps
     const { changes, messages, persistedMessages, committedEntries, snapshot, number } = ready
+    applyQuota.onReady(replica)
     for (const message of messages) this.#send(replica, message)
     replica.trackReady(number, () => {
       if (!isStopped()) for (const message of persistedMessages) this.#send(replica, message)

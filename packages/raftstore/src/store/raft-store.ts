@@ -300,6 +300,7 @@ export class RaftStore {
       inbox: this.#inbox,
       writer,
       applyLoop: this.#applyLoop,
+      applyQuota,
       schedule,
       takeTicks: () => this.#ticker.take(),
       onRoundEnd: () => this.#applyScheduler.onRoundEnd(),
