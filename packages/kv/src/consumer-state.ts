@@ -1,9 +1,10 @@
 import { ClosedError, type Instant } from '@stratakv/core'
-import { assert, errorMessage } from '@stratakv/core/internal'
-import type { Claim, Lease, Outcome, Step, StepResult } from './consumer-step.ts'
+import { assert } from '@stratakv/core/internal'
+import type { Lease, Outcome, Step, StepResult } from './consumer-step.ts'
+import { describeError } from './describe-error.ts'
 import { LeaseLostError } from './errors.ts'
 import type { ScheduledJob } from './queue-tables.ts'
-import { isSuspect, ScheduleCursor } from './schedule-cursor.ts'
+import { ScheduleCursor } from './schedule-cursor.ts'
 
 /*
  * A queue's consumer as a state machine, which does no I/O and reads no clock. Its driver reports events through the `on…`
@@ -13,8 +14,10 @@ import { isSuspect, ScheduleCursor } from './schedule-cursor.ts'
  *   Its transaction:  idle -> in-flight -> idle, or backoff -> in-flight
  *   Each job:         loading -> running -> (stopping ->) ended, until a transaction has recorded its outcome
  *
- * One transaction at a time records outcomes, renews leases and claims jobs. queue-leases.ts describes what happens to the
- * jobs of a consumer that crashes.
+ * One transaction at a time records outcomes, renews leases and claims jobs.
+ *
+ * Handlers start only for an eighth of a lease after a commit. The others then wait for a transaction that records all
+ * outcomes and renews all leases. Handlers that block the event loop would otherwise, one after the other, outlast the leases.
  */
 
 type Phase =
@@ -33,7 +36,7 @@ type TransactionState =
   | { readonly name: 'backoff'; readonly until: Instant }
 
 type JobStage =
-  /** Its payload is being read. */
+  /** Its payload is being read, or it waits for `resume`. */
   | { readonly name: 'loading' }
   /** Its handler times out at `until`. */
   | { readonly name: 'running'; readonly until: Instant }
@@ -52,23 +55,16 @@ export type Action =
   | { readonly type: 'transact'; readonly step: Step }
   /** Reads the payload, and runs the handler if `onLoaded` agrees. Must be followed by `onJobEnded` or `onJobFailed`. */
   | { readonly type: 'start'; readonly lease: Lease }
+  /** Calls `onLoaded` again for the jobs that it has told to wait. */
+  | { readonly type: 'resume' }
   | { readonly type: 'abort'; readonly lease: Lease; readonly reason: Error }
   | { readonly type: 'report'; readonly error: unknown; readonly jobId: string }
   | { readonly type: 'closed' }
-
-/**
- * The consumers of a thread crash together, so only the holder of this lock runs suspects. The others try again at their
- * next event or poll. No other job waits for it.
- */
-export interface SuspectLock {
-  holder: ConsumerState | undefined
-}
 
 export interface ConsumerOptions {
   readonly concurrency: number
   readonly visibilityTimeoutMs: number
   readonly timeoutMs: number
-  readonly maxAttempts: number
 }
 
 /** Jobs that one transaction claims, and jobs that it records or renews. */
@@ -79,14 +75,11 @@ const maxRetryDelayMs = 1000
 const stopTimeoutMs = 1000
 /** How long `close` waits for a database that does not respond. */
 const handBackTimeoutMs = 5000
-const maxErrorLength = 2000
 
 /** Times as fractions of a lease. Leases are checked together, so that their renewals share a transaction. */
 const checkShare = 1 / 8
 const renewalShare = 1 / 4
 const lossShare = 7 / 8
-/** After so many leases, a suspect that may hang lets the next group start, unless a crash would then make it a dead letter. */
-const maxSuspectLeases = 10
 
 const never: Instant = Number.POSITIVE_INFINITY
 const handedBack: Outcome = { type: 'handed-back' }
@@ -94,23 +87,21 @@ const handedBack: Outcome = { type: 'handed-back' }
 export class ConsumerState {
   readonly cursor = new ScheduleCursor()
   readonly #options: ConsumerOptions
-  readonly #suspectLock: SuspectLock
   /** The jobs that count against `concurrency`. A lease is in this map or in `#ended`, never in both. */
   readonly #active = new Map<Lease, ActiveJob>()
   readonly #ended = new Map<Lease, Outcome>()
   /** The active jobs that are past `renewAt`. */
   readonly #renewals = new Set<Lease>()
-  /** The jobs for which it holds the `SuspectLock`, until their outcome is recorded or the given time. */
-  readonly #suspects = new Map<Lease, Instant>()
   readonly #actions: Action[] = []
   #phase: Phase = { name: 'open' }
   #transaction: TransactionState = { name: 'idle' }
   /** When the times of the active jobs are checked next. */
   #checkAt = never
+  #startsUntil: Instant = 0
+  #isStartDeferred = false
 
-  constructor(options: ConsumerOptions, suspectLock: SuspectLock) {
+  constructor(options: ConsumerOptions) {
     this.#options = options
-    this.#suspectLock = suspectLock
   }
 
   /** When `advance` must be called if no event comes first. It may be infinite. */
@@ -134,7 +125,6 @@ export class ConsumerState {
     if (now >= this.#checkAt) this.#checkJobs(now)
     this.#advancePhase(now)
     this.#beginTransaction(now)
-    this.#updateSuspectLock()
     return this.#actions.splice(0)
   }
 
@@ -148,13 +138,15 @@ export class ConsumerState {
     this.#advancePhase(now)
   }
 
-  /** Returns false if the job has been aborted, and its handler must not run. */
-  onLoaded(lease: Lease, now: Instant): boolean {
+  /** Returns whether the handler must run now. That of an aborted job never does. */
+  onLoaded(lease: Lease, now: Instant): 'run' | 'wait' | 'skip' {
     const job = this.#active.get(lease)
     if (job !== undefined && now >= job.lostAt) this.#onLeaseLost(lease, now)
-    if (job?.stage.name !== 'loading') return false
+    if (job?.stage.name !== 'loading') return 'skip'
+    this.#isStartDeferred = now >= this.#startsUntil
+    if (this.#isStartDeferred) return 'wait'
     this.#setStage(job, { name: 'running', until: now + this.#options.timeoutMs })
-    return true
+    return 'run'
   }
 
   onJobEnded(lease: Lease, outcome: Outcome): void {
@@ -169,7 +161,7 @@ export class ConsumerState {
   onJobFailed(lease: Lease, error: unknown): void {
     const stage = this.#active.get(lease)?.stage
     if (stage !== undefined && stage.name !== 'stopping') this.#report(lease, error)
-    this.onJobEnded(lease, failed(error))
+    this.onJobEnded(lease, { type: 'failed', error: describeError(error) })
   }
 
   onCommitted({ renewed, claimed }: StepResult, now: Instant): void {
@@ -178,10 +170,13 @@ export class ConsumerState {
     this.#transaction = { name: 'idle' }
     if (this.#phase.name === 'handing-back') this.#phase = { name: 'handing-back', until: now + handBackTimeoutMs }
 
-    for (const lease of step.outcomes.keys()) {
-      this.#ended.delete(lease)
-      this.#suspects.delete(lease)
+    if (startedAt >= this.#startsUntil) {
+      this.#startsUntil = now + checkShare * this.#options.visibilityTimeoutMs
+      if (this.#isStartDeferred) this.#actions.push({ type: 'resume' })
+      this.#isStartDeferred = false
     }
+
+    for (const lease of step.outcomes.keys()) this.#ended.delete(lease)
     for (const lease of step.renewals) {
       if (renewed.has(lease)) this.#onRenewed(lease, startedAt)
       else this.#onLeaseLost(lease, now)
@@ -200,8 +195,6 @@ export class ConsumerState {
 
     if (claim !== undefined) this.cursor.endClaim(claim, undefined, now)
     for (const lease of claimed) this.#ended.set(lease, handedBack)
-    // The suspects of other databases must not wait for this one.
-    for (const lease of this.#ended.keys()) this.#suspects.delete(lease)
     if (error instanceof ClosedError || this.#phase.name === 'closed') this.#ended.clear()
   }
 
@@ -223,9 +216,12 @@ export class ConsumerState {
     if (previous.name === 'in-flight' || (previous.name === 'backoff' && now < previous.until)) return
     this.#transaction = { name: 'idle' }
 
+    if (this.#isStartDeferred)
+      for (const [lease, { lostAt }] of this.#active) if (lostAt !== never) this.#renewals.add(lease)
     const hasUpdates = this.#ended.size + this.#renewals.size > 0
     // After a failure, the claim may be what fails.
-    const claim = previous.name === 'backoff' && hasUpdates ? undefined : this.#beginClaim(now)
+    const mayClaim = this.#freeCount > 0 && !(previous.name === 'backoff' && hasUpdates)
+    const claim = mayClaim ? this.cursor.beginClaim(Math.min(this.#freeCount, maxClaimCount), now) : undefined
     if (!hasUpdates && claim === undefined) return
 
     const outcomes = new Map([...this.#ended].slice(0, maxUpdateCount))
@@ -234,24 +230,8 @@ export class ConsumerState {
     this.#actions.push({ type: 'transact', step })
   }
 
-  #beginClaim(now: Instant): Claim | undefined {
-    if (this.#freeCount === 0) return undefined
-    const isLockFree = (this.#suspectLock.holder ?? this) === this && this.#suspects.size === 0
-    const includesSuspects = isLockFree && this.cursor.mayHaveSuspects
-    return this.cursor.beginClaim({ count: Math.min(this.#freeCount, maxClaimCount), includesSuspects }, now)
-  }
-
-  #updateSuspectLock(): void {
-    const lock = this.#suspectLock
-    const isClaiming = this.#transaction.name === 'in-flight' && this.#transaction.step.claim?.includesSuspects
-    if (this.#phase.name !== 'closed' && (isClaiming || this.#suspects.size > 0)) {
-      assert((lock.holder ?? this) === this, 'two consumers must not run suspects at once')
-      lock.holder = this
-    } else if (lock.holder === this) lock.holder = undefined
-  }
-
   #onClaimed(lease: Lease, claimedAt: Instant, now: Instant): void {
-    const { concurrency, visibilityTimeoutMs: leaseMs, maxAttempts } = this.#options
+    const { concurrency, visibilityTimeoutMs: leaseMs } = this.#options
     const lostAt = claimedAt + lossShare * leaseMs
     // If the commit has taken that long, another consumer may be running the job already.
     if (now >= lostAt) this.#report(lease, new LeaseLostError(lease.state.id, leaseMs))
@@ -262,13 +242,9 @@ export class ConsumerState {
     assert(this.#active.size <= concurrency, 'a consumer must stay within its concurrency')
     this.#checkAt = Math.min(this.#checkAt, Math.max(now, renewAt))
     this.#actions.push({ type: 'start', lease })
-
-    const isLastAttempt = lease.state.groupSize === 1 && lease.state.attempts + 1 >= maxAttempts
-    if (isSuspect(lease)) this.#suspects.set(lease, isLastAttempt ? never : now + maxSuspectLeases * leaseMs)
   }
 
   #onRenewed(lease: Lease, renewedAt: Instant): void {
-    lease.candidateKeys.splice(0, lease.candidateKeys.length - 1)
     this.#renewals.delete(lease)
 
     const job = this.#active.get(lease)
@@ -306,12 +282,11 @@ export class ConsumerState {
       else if (job.stage.name === 'stopping') this.onJobEnded(lease, job.stage.outcome)
       else this.#onTimeout(lease, now)
     }
-    for (const [lease, until] of this.#suspects) if (now >= until) this.#suspects.delete(lease)
   }
 
   #onTimeout(lease: Lease, now: Instant): void {
     const error = new DOMException(`the job did not end within ${this.#options.timeoutMs} ms`, 'TimeoutError')
-    this.#abort(lease, error, { type: 'failed', error: error.message }, now)
+    this.#abort(lease, error, { type: 'failed', error: `${error}` }, now)
     this.#report(lease, error)
   }
 
@@ -321,7 +296,7 @@ export class ConsumerState {
     assert(job !== undefined, 'only an active job can be aborted')
     if (job.stage.name === 'stopping') return false
     this.#setStage(job, { name: 'stopping', until: now + stopTimeoutMs, outcome })
-    this.#actions.push({ type: 'abort', lease, reason })
+    this.#actions.push({ type: 'abort', lease, reason }, { type: 'resume' })
     return true
   }
 
@@ -337,8 +312,4 @@ export class ConsumerState {
 
 function untilOf(state: Phase | TransactionState | JobStage): Instant {
   return 'until' in state ? state.until : never
-}
-
-function failed(error: unknown): Outcome {
-  return { type: 'failed', error: errorMessage(error).slice(0, maxErrorLength) }
 }

@@ -2,12 +2,9 @@ import type { ScheduledJob, ScheduleKey } from './queue-tables.ts'
 
 /**
  * A job that a consumer has claimed. Its `key` is where it was due, and goes if it is handed back. It is the consumer's own
- * as long as one of `candidateKeys` has this `state.lease`.
+ * as long as its entry at `leasedAtMs` has this `state.lease`.
  */
-export interface Lease extends ScheduledJob {
-  /** Where it may be in the schedule, oldest first. There are several until a renewal is known to have committed. */
-  readonly candidateKeys: ScheduleKey[]
-}
+export type Lease = ScheduledJob
 
 export type Outcome =
   | { readonly type: 'completed' }
@@ -27,14 +24,12 @@ export interface Claim {
   readonly count: number
   /** Where the scan for due jobs starts. */
   readonly start: ScheduleKey
-  /** True if the consumer holds the `SuspectLock`. */
-  readonly includesSuspects: boolean
-  /** How far to look for the job that becomes due next. */
+  /** How far to look for the job that becomes due next. Above 0, the claim also looks for leases that have ended. */
   readonly lookAheadMs: number
 }
 
 export interface StepResult {
-  /** The other leases of `Step.renewals` have been taken by another consumer. */
+  /** The other leases of `Step.renewals` have ended, or their jobs have been deleted. */
   readonly renewed: ReadonlySet<Lease>
   /** `undefined` if the claim was left out after a conflict. */
   readonly claimed: Claimed | undefined

@@ -59,13 +59,13 @@ export class ServerNotInstalledError extends StrataError {
   }
 }
 
-/** A queue's consumer could not renew the lease of a job in time, so the job is delivered again. It is the reason of `job.signal`. */
+/** A queue's consumer could not renew the lease of a job. The job is delivered again, unless it has been deleted. It is the reason of `job.signal`. */
 export class LeaseLostError extends StrataError {
   readonly code = 'KV_LEASE_LOST'
 
   constructor(jobId: string, leaseMs: number) {
     super(
-      `the lease of job ${jobId} was not renewed within ${leaseMs} ms, because the event loop was blocked or the database did not respond: raise options.visibilityTimeoutMs`,
+      `the lease of job ${jobId} was lost. Unless the queue was cleared, the event loop was blocked or the database did not respond for about ${leaseMs} ms: raise options.visibilityTimeoutMs`,
     )
   }
 }

@@ -1,10 +1,13 @@
 import type { Entry } from './layout.ts'
 import {
   type AnyTransaction,
+  asOf,
   blockedAtMs,
   type IdHolder,
   impliedKey,
   type JobKey,
+  jobKeyOf,
+  leasedAtMs,
   type QueueTables,
   type ScheduledJob,
   type ScheduleKey,
@@ -26,6 +29,13 @@ import { type Snapshot, Transaction } from './subspace.ts'
 
 /** The duplicates that one transaction deletes. */
 const maxDeleteCount = 2048
+const unchecked = { checkConflicts: false }
+
+interface JobsOfId {
+  readonly id: string
+  readonly holder: IdHolder | undefined
+  readonly pending: readonly Entry<ScheduleKey, JobKey>[]
+}
 
 /** The steps of transactions that concern all jobs under an ID. */
 export class JobIds {
@@ -37,7 +47,7 @@ export class JobIds {
 
   /** Returns false if `id` has a pending job. Of concurrent transactions that get true, only one commits. */
   async reserve(tx: AnyTransaction, id: string): Promise<boolean> {
-    const { pending } = await this.#read(tx, id, 1)
+    const { pending } = await this.repair(tx, id)
     if (pending.length === 0) tx.in(this.#tables.guards).delete([id])
     return pending.length === 0
   }
@@ -77,13 +87,17 @@ export class JobIds {
     const holding = new Set<string>()
     let isComplete = true
 
-    for (const { id, holder, pending } of await Promise.all(ids.map((id) => this.#read(tx, id, limit)))) {
+    for (const { id, holder, pending } of await Promise.all(ids.map((id) => this.repair(tx, id, limit, due)))) {
       if (holder !== undefined) holding.add(holder.sequence)
       for (const duplicate of pending.slice(1)) tables.deleteWaiting(tx, duplicate.value, duplicate.key)
       if (pending.length === limit) {
         isComplete = false
         continue
       }
+
+      // A job whose entry in `waiting` has been deleted by the application runs without the ID.
+      const known = [holder?.sequence, ...pending.map(({ value }) => value[1])]
+      for (const { key, state } of due) if (state.id === id && !known.includes(key[1])) holding.add(key[1])
 
       const first = due.find(({ key }) => key[1] === pending[0]?.value[1])
       if (first === undefined) continue
@@ -110,29 +124,78 @@ export class JobIds {
 
   /** Deletes jobs with `id` that are not running. Duplicates go first, so that none takes the place of its original. */
   async cancel(tx: AnyTransaction, id: string): Promise<{ count: number; hasMore: boolean }> {
+    const { waiting, holders, schedule } = this.#tables
+    const { entries, cursor } = await tx.in(waiting).page([id], { limit: maxDeleteCount, reverse: true })
+    const jobs = entries.map(({ key }) => ({ jobKey: key }))
+
+    const holder = await tx.in(holders).get([id], unchecked)
+    const keys = [impliedKey(id), [leasedAtMs, id] as const, holder && ([leasedAtMs, holder.sequence] as const)]
+    for (const key of keys) {
+      const entry = key && (await tx.in(schedule).getEntry(key))
+      const job = entry && asOf(toScheduledJob(entry), tx.startedAtMs)
+      if (job?.state.id === id && job.state.lease === undefined) jobs.push({ jobKey: jobKeyOf(job) })
+    }
+    await this.delete(tx, jobs)
+    return { count: jobs.length, hasMore: cursor !== undefined }
+  }
+
+  /** Deletes jobs wherever they are. `lastKey` finds those that versions 0.1.0 and 0.2.0 have left without an index. */
+  async delete(tx: AnyTransaction, jobs: readonly { jobKey: JobKey; lastKey?: ScheduleKey }[]): Promise<void> {
+    const { waiting, schedule, payloads, deadLetters } = this.#tables
+    const jobKeys = jobs.map(({ jobKey }) => jobKey)
+    const indexed = await tx.in(waiting).getMany(jobKeys, unchecked)
+    for (const [index, { jobKey, lastKey }] of jobs.entries()) {
+      const [id, sequence] = jobKey
+      const implied = sequence === undefined ? impliedKey(id) : undefined
+      for (const key of [lastKey, indexed[index], implied, [leasedAtMs, sequence ?? id] as const])
+        if (key !== undefined) tx.in(schedule).delete(key)
+      for (const table of [waiting, payloads, deadLetters]) tx.in<unknown, JobKey>(table).delete(jobKey)
+    }
+    await Promise.all(jobKeys.map((jobKey) => this.release(tx, jobKey)))
+  }
+
+  /**
+   * Reads the jobs under `id`, and first undoes what refers to a job that is gone. An application may have deleted any of a
+   * queue's keys, for example with `Subspace.clear`.
+   *
+   * @param due jobs that are known to exist
+   */
+  async repair(tx: AnyTransaction, id: string, limit = 1, due: readonly ScheduledJob[] = []): Promise<JobsOfId> {
     const tables = this.#tables
-    const { entries, cursor } = await tx.in(tables.waiting).page([id], { limit: maxDeleteCount, reverse: true })
-    for (const { key, value } of entries) tables.deleteWaiting(tx, value, key)
+    for (;;) {
+      const jobs = await this.#read(tx, id, limit)
+      const [first] = jobs.pending
+      if (jobs.holder !== undefined && !(await this.#exists(tx, [id, jobs.holder.sequence]))) {
+        tx.in(tables.holders).delete([id])
+        continue
+      }
+      if (first === undefined || due.some(({ key }) => key[1] === first.value[1])) return jobs
 
-    const holder = await tx.in(tables.holders).get([id], { checkConflicts: false })
-    if (holder && entries.some(({ value }) => value[1] === holder.sequence))
-      await this.release(tx, [id, holder.sequence])
+      const entry = await tx.in(tables.schedule).getEntry(first.value, unchecked)
+      if (entry === undefined) tables.deleteWaiting(tx, first.value, first.key)
+      else if (entry.key[0] === blockedAtMs && !jobs.holder)
+        tables.moveWaiting(tx, toScheduledJob(entry), tx.startedAtMs)
+      else return jobs
+    }
+  }
 
-    const key = impliedKey(id)
-    const implied = key && (await tx.in(tables.schedule).getEntry(key))
-    const isWaiting = implied !== undefined && toScheduledJob(implied).state.id === id
-    if (isWaiting) tables.deleteWaiting(tx, implied.key, [id])
-    return { count: entries.length + Number(isWaiting), hasMore: cursor !== undefined }
+  async #exists(tx: AnyTransaction, jobKey: readonly [id: string, sequence: string]): Promise<boolean> {
+    const { waiting, payloads } = this.#tables
+    const schedule = tx.in(this.#tables.schedule)
+    const key = (await tx.in(waiting).get(jobKey, unchecked)) ?? [leasedAtMs, jobKey[1]]
+    if ((await schedule.get(key, unchecked)) !== undefined) return true
+
+    // A lease of version 0.2.0 has no index, and is usually near the end.
+    if ((await tx.in(payloads).count(jobKey, unchecked)) === 0) return false
+    for await (const [, sequence] of schedule.keys([], { ...unchecked, reverse: true }))
+      if (sequence === jobKey[1]) return true
+    return false
   }
 
   /** Returns the holder of `id`, and its first pending jobs. A caller that depends on one of them writes its key. */
-  async #read(
-    source: Pick<Snapshot, 'in'> | AnyTransaction,
-    id: string,
-    limit: number,
-  ): Promise<{ id: string; holder: IdHolder | undefined; pending: Entry<ScheduleKey, JobKey>[] }> {
+  async #read(source: Pick<Snapshot, 'in'> | AnyTransaction, id: string, limit: number): Promise<JobsOfId> {
     const { holders, waiting } = this.#tables
-    const options = source instanceof Transaction ? { checkConflicts: false } : {}
+    const options = source instanceof Transaction ? unchecked : {}
     // The holder may be waiting too, and so may a job for which this ID was generated.
     const [holder, { entries }] = await Promise.all([
       source.in(holders).get([id], options),

@@ -1,19 +1,20 @@
 import { ClosedError, type Instant, physicalMs, sleep, type Timer } from '@stratakv/core'
-import { captureContext, checkArgument, errorMessage, inBackground, is, queueMicrotask } from '@stratakv/core/internal'
+import { captureContext, checkArgument, inBackground, is, queueMicrotask } from '@stratakv/core/internal'
 import { clock } from './clock.ts'
-import { type Action, ConsumerState, type SuspectLock } from './consumer-state.ts'
+import { type Action, ConsumerState } from './consumer-state.ts'
 import type { Claimed, Lease, Step } from './consumer-step.ts'
+import { describeError } from './describe-error.ts'
 import { errorReporter } from './error-reporter.ts'
 import { isUnreadableValue } from './errors.ts'
 import { Leases, maxBackoffMs } from './queue-leases.ts'
-import { jobKeyOf, type QueueTables, toScheduledJob } from './queue-tables.ts'
+import { jobKeyOf, leasedAtMs, type QueueTables, type StoredJobState } from './queue-tables.ts'
 
 /** One delivery of a job. */
 export interface Job<Payload = unknown> {
   /** The same for all deliveries. A generated ID is unique, so it can serve as an idempotency key. */
   readonly id: string
   readonly payload: Payload
-  /** 1 plus the number of attempts that have failed. A delivery that was handed back, or ended by a crash that has not been traced to it, does not count. */
+  /** 1 plus the number of attempts that have failed. A delivery that was handed back or interrupted does not count. */
   readonly attempt: number
   /**
    * Aborted with a `TimeoutError` after `timeoutMs`, with LeaseLostError if the lease could not be renewed, and with ClosedError
@@ -35,7 +36,12 @@ export interface ListenOptions {
   readonly timeoutMs?: number | undefined
   /** After this many failed attempts, a job becomes a dead letter. Default: 5. */
   readonly maxAttempts?: number | undefined
-  /** The delay after a job's first failure, in milliseconds. It doubles with each, up to an hour. Default: 1000. */
+  /** After this many of its leases have ended without a result, a job becomes a dead letter. Default: 10. */
+  readonly maxInterruptions?: number | undefined
+  /**
+   * The delay after a job's first failure, in milliseconds. It doubles with each, up to an hour. The random delay after
+   * repeated interruptions grows in the same way, from at least 100 ms. Default: 1000.
+   */
   readonly backoffMs?: number | undefined
   /**
    * Called with the job's ID when a handler fails, times out or loses its lease, and without one when the database fails.
@@ -59,13 +65,13 @@ export const listenOptionsCheck = is.options<ListenOptions>({
   visibilityTimeoutMs: is.integer(100, 2 ** 52),
   timeoutMs: is.number(1),
   maxAttempts: is.integer(1),
+  maxInterruptions: is.integer(1),
   backoffMs: is.integer(0, maxBackoffMs),
   onError: is.function,
 })
 const closeOptionsCheck = is.options<{ readonly timeoutMs?: number | undefined }>({ timeoutMs: is.number(0) })
 
 const watchRetryMs = 1000
-const suspectLock: SuspectLock = { holder: undefined }
 
 /** The driver of a {@link ConsumerState}: it connects that to the database, the clock and the handler. */
 export class QueueConsumer<Payload> implements Consumer {
@@ -77,18 +83,19 @@ export class QueueConsumer<Payload> implements Consumer {
   /** That of `listen`. */
   readonly #context = captureContext()
   readonly #jobControllers = new WeakMap<Lease, AbortController>()
+  readonly #deferredStarts: (() => void)[] = []
   readonly #closing = new AbortController()
   readonly #closed: Promise<void>
   #onClosed = () => {}
   #wakeUp: { readonly at: Instant; readonly timer: Timer } | undefined
 
   constructor(tables: QueueTables<Payload>, handler: (job: Job<Payload>) => unknown, options: ListenOptions) {
-    const { concurrency = 1, visibilityTimeoutMs = 30_000, maxAttempts = 5, backoffMs = 1000 } = options
-    const timeoutMs = options.timeoutMs ?? Number.POSITIVE_INFINITY
-    const settings = { concurrency, visibilityTimeoutMs, maxAttempts, backoffMs, timeoutMs }
+    const { concurrency = 1, visibilityTimeoutMs = 30_000, timeoutMs = Number.POSITIVE_INFINITY } = options
+    const { maxAttempts = 5, maxInterruptions = 10, backoffMs = 1000 } = options
+    const leaseOptions = { visibilityTimeoutMs, maxAttempts, maxInterruptions, backoffMs }
     this.#tables = tables
-    this.#leases = new Leases(tables as QueueTables<unknown>, settings)
-    this.#state = new ConsumerState(settings, suspectLock)
+    this.#leases = new Leases(tables as QueueTables<unknown>, leaseOptions)
+    this.#state = new ConsumerState({ concurrency, visibilityTimeoutMs, timeoutMs })
     this.#handler = handler
     this.#report = errorReporter(options.onError, warn)
 
@@ -125,7 +132,10 @@ export class QueueConsumer<Payload> implements Consumer {
 
   #advance(): void {
     for (const action of this.#state.advance(clock.now())) this.#perform(action)
+    this.#setTimer()
+  }
 
+  #setTimer(): void {
     const at = this.#state.wakeAt
     if (at === this.#wakeUp?.at) return
     this.#wakeUp?.timer.cancel()
@@ -142,6 +152,8 @@ export class QueueConsumer<Payload> implements Consumer {
         return this.#transact(action.step)
       case 'start':
         return this.#context(() => this.#deliver(action.lease))
+      case 'resume':
+        return this.#deferredStarts.splice(0).map((resume) => resume())
       case 'abort':
         return this.#context(() => this.#jobControllers.get(action.lease)?.abort(action.reason))
       case 'report':
@@ -180,10 +192,15 @@ export class QueueConsumer<Payload> implements Consumer {
     let hasStarted = false
     try {
       const payload = await this.#tables.payloads.get(jobKeyOf(lease))
-      // Without a payload, another consumer has completed the job while this one was paused.
-      if (payload !== undefined && this.#state.onLoaded(lease, clock.now())) {
-        hasStarted = true
+      // Without a payload, the job has been completed by another consumer or deleted.
+      let verdict = payload === undefined ? 'skip' : this.#state.onLoaded(lease, clock.now())
+      for (; verdict === 'wait'; verdict = this.#state.onLoaded(lease, clock.now())) {
         this.#advanceSoon()
+        await new Promise<void>((resolve) => this.#deferredStarts.push(resolve))
+      }
+      if (payload !== undefined && verdict === 'run') {
+        hasStarted = true
+        inBackground(() => this.#setTimer())
         await handler({ id, payload, attempt: attempts + 1, signal: controller.signal })
       }
       this.#state.onJobEnded(lease, { type: 'completed' })
@@ -210,15 +227,21 @@ export class QueueConsumer<Payload> implements Consumer {
   async #followSchedule(signal: AbortSignal): Promise<void> {
     const { schedule } = this.#tables
     const { cursor } = this.#state
-    const { timestamp: from } = await schedule.snapshot({ signal })
+    const snapshot = await schedule.snapshot({ signal })
+    const ends = new Map<string, number>()
+    const observe = (sequence: string, state: StoredJobState | undefined) =>
+      typeof state === 'object' ? ends.set(sequence, state.leaseEndMs!) : ends.delete(sequence)
+    for await (const { key, value } of snapshot.list([leasedAtMs], { signal })) observe(key[1], value)
+    this.#leases.ends = ends
     cursor.onWatchStarted(clock.now())
     this.#advanceSoon()
 
-    for await (const { changes, checkpoint } of schedule.watch([], { from, signal }).batches()) {
+    for await (const { changes, checkpoint } of schedule.watch([], { from: snapshot.timestamp, signal }).batches()) {
       const now = clock.now()
-      const pdNowMs = physicalMs(checkpoint)
-      for (const { key, value } of changes)
-        if (value !== undefined) cursor.onJobWritten(toScheduledJob({ key, value }), key[0] - pdNowMs, now)
+      for (const { key, value } of changes) {
+        if (key[0] === leasedAtMs) observe(key[1], value)
+        else if (value !== undefined) cursor.onJobWritten(key, key[0] - physicalMs(checkpoint), now)
+      }
       this.#advanceSoon()
     }
   }
@@ -233,5 +256,7 @@ export class QueueConsumer<Payload> implements Consumer {
 
 function warn(error: unknown, jobId?: string): void {
   const subject = jobId === undefined ? 'a queue consumer' : `job ${jobId}`
-  process.emitWarning(`${subject} failed: ${errorMessage(error)}`, { code: 'KV_QUEUE_FAILED' })
+  process.emitWarning(`${subject} failed: ${describeError(error, { includesStacks: false })}`, {
+    code: 'KV_QUEUE_FAILED',
+  })
 }

@@ -1,42 +1,46 @@
+import { randomBelow, systemRandom } from '@stratakv/core'
 import type { Claim, Claimed, Lease, Outcome } from './consumer-step.ts'
 import { JobIds } from './job-ids.ts'
 import {
+  asOf,
   jobKeyOf,
+  leasedAtMs,
   type QueueTables,
   type ScheduledJob,
   type ScheduleKey,
   type ScheduleTransaction,
-  suspectAtMs,
   toScheduledJob,
 } from './queue-tables.ts'
+import { lowerKey } from './schedule-cursor.ts'
 
 /*
- * What happens to a job whose process crashes. Nobody renews its lease, so the job becomes due, and the consumer that finds it
- * cannot tell whether it has caused the crash:
+ * A job whose lease ends without a result was interrupted, which is counted apart from failures. The first time it returns
+ * at once, in its old place, and after that with a random and growing delay, so that healthy jobs drift away from one that
+ * crashes their process. At `maxInterruptions`, the next consumer makes it a dead letter instead of running it.
  *
- * 1. The first time, it is blameless, since most crashes are kills. It runs again at once, like any job.
- * 2. The second time, it becomes a suspect. Suspects run in groups, one group at a time in each thread unless one
- *    hangs (see `SuspectLock`), while all other jobs run as usual.
- * 3. Each further crash halves its group.
- * 4. A crash in a group of one counts as a failed attempt. After `maxAttempts` of those, the job is a dead letter.
- *
- * A job that fails in an ordinary way starts over at step 1. One that is handed back keeps its step.
+ * A lease states when its job would return, so that `asOf` needs no consumer's options.
  */
 
 export const maxBackoffMs = 3_600_000
+const minInterruptionBackoffMs = 100
+/** The ended leases that one transaction handles. */
+const maxEndedCount = 512
 
 export interface LeaseOptions {
-  readonly concurrency: number
   readonly visibilityTimeoutMs: number
   readonly maxAttempts: number
+  readonly maxInterruptions: number
   readonly backoffMs: number
 }
 
 /** The parts of a consumer's transactions. Each may run again after a conflict. */
 export class Leases {
+  /** By sequence, when the leases of all consumers end, as far as the watch has reported. */
+  ends: ReadonlyMap<string, number> = new Map()
   readonly #tables: QueueTables<unknown>
   readonly #ids: JobIds
   readonly #options: LeaseOptions
+  readonly #random = systemRandom()
 
   constructor(tables: QueueTables<unknown>, options: LeaseOptions) {
     this.#tables = tables
@@ -46,11 +50,14 @@ export class Leases {
 
   /** Ends the leases that are still the consumer's own, so recording an outcome twice is harmless. */
   async record(tx: ScheduleTransaction, outcomes: ReadonlyMap<Lease, Outcome>): Promise<void> {
-    const owned = await this.#deleteOwned(tx, [...outcomes.keys()])
-    await Promise.all(owned.map((lease) => this.#recordOne(tx, lease, outcomes.get(lease)!)))
+    const owned = await findOwned(tx, [...outcomes.keys()])
+    await Promise.all([...owned].map((lease) => this.#recordOne(tx, lease, outcomes.get(lease)!)))
+    for (const lease of outcomes.keys())
+      if (lease.state.sharesId && !owned.has(lease)) await this.#ids.repair(tx, lease.state.id)
   }
 
   #recordOne(tx: ScheduleTransaction, lease: Lease, outcome: Outcome): Promise<void> | void {
+    tx.delete(leaseKeyOf(lease))
     switch (outcome.type) {
       case 'completed':
         tx.in(this.#tables.payloads).delete(jobKeyOf(lease))
@@ -58,127 +65,118 @@ export class Leases {
       case 'handed-back':
         return this.#tables.addWaiting(tx, lease)
       case 'failed': {
-        const delayMs = Math.min(this.#options.backoffMs * 2 ** Math.min(lease.state.attempts, 32), maxBackoffMs)
-        const state = { ...lease.state, wasInterrupted: undefined, groupSize: undefined }
-        return this.#charge(tx, { key: [tx.startedAtMs + delayMs, lease.key[1]], state }, outcome.error)
+        const { attempts } = lease.state
+        const job: ScheduledJob = {
+          key: [tx.startedAtMs + backoff(this.#options.backoffMs, attempts), lease.key[1]],
+          state: { ...lease.state, attempts: attempts + 1 },
+        }
+        if (job.state.attempts < this.#options.maxAttempts) return this.#tables.addWaiting(tx, job)
+        return this.#addDeadLetter(tx, job, outcome.error)
       }
     }
   }
 
   /** Renews the leases that are still the consumer's own, and returns them. */
   async renew(tx: ScheduleTransaction, leases: readonly Lease[]): Promise<Set<Lease>> {
-    const owned = await this.#deleteOwned(tx, leases)
+    const owned = await findOwned(tx, leases)
     for (const lease of owned) this.#extend(tx, lease)
-    return new Set(owned)
+    return owned
   }
 
-  /** @param isOwn true for an expired lease that this consumer is about to renew or end */
+  /** @param isOwn true for an ended lease that this consumer is about to renew or record */
   async claim(tx: ScheduleTransaction, claim: Claim, isOwn: (job: ScheduledJob) => boolean): Promise<Claimed> {
-    const suspects = claim.includesSuspects ? await this.#claimSuspects(tx, claim.count) : []
-    const limit = claim.count - suspects.length
+    const returned = claim.lookAheadMs > 0 ? await this.#returnInterrupted(tx, isOwn) : []
+    const start = returned.reduce(lowerKey, claim.start)
     const end: ScheduleKey = [tx.startedAtMs + 1, '']
-    const due = await toJobs(tx.list([], { start: claim.start, end, limit }))
-
-    const leases = [...suspects]
-    for (const job of due.filter((job) => job.state.lease !== undefined && !isOwn(job))) {
-      tx.delete(job.key)
-      if (job.state.wasInterrupted) await this.#suspect(tx, job)
-      else leases.push(this.#lease(tx, { key: job.key, state: { ...job.state, wasInterrupted: true } }))
+    const due: ScheduledJob[] = []
+    for await (const entry of tx.list([], { start, end, limit: claim.count })) {
+      const job = toScheduledJob(entry)
+      // Only version 0.2.0 has leases here.
+      due.push(job.state.lease === undefined ? job : this.#interrupt(tx, job))
     }
 
-    const waiting = due.filter(({ state }) => state.lease === undefined)
-    const { jobs, isComplete } = await this.#ids.acquire(tx, waiting)
-    for (const job of jobs) leases.push(this.#claimWaiting(tx, job))
+    const leases: Lease[] = []
+    const { jobs, isComplete } = await this.#ids.acquire(tx, due)
+    for (const job of jobs) {
+      const { interruptions = 0 } = job.state
+      this.#tables.removeWaiting(tx, job.key, jobKeyOf(job))
+      if (interruptions >= this.#options.maxInterruptions)
+        await this.#addDeadLetter(tx, job, describeInterruptions(interruptions))
+      else leases.push(this.#extend(tx, { key: job.key, state: { ...job.state, lease: tx.version } }))
+    }
 
-    const hasMore = !isComplete || due.length === limit
+    const hasMore = !isComplete || due.length === claim.count
     const last = isComplete ? due.at(-1)?.key : undefined
-    const rest: ScheduleKey = last === undefined ? claim.start : [last[0], `${last[1]}\0`]
-    const next = hasMore ? rest : end
-    return { leases, next, hasMore, nextDueInMs: await findNextDue(tx, claim.lookAheadMs) }
+    const rest: ScheduleKey = last === undefined ? start : [last[0], `${last[1]}\0`]
+    const nextDueInMs = returned.length === maxEndedCount ? 0 : await this.#findNextDue(tx, claim.lookAheadMs)
+    return { leases, next: hasMore ? rest : end, hasMore, nextDueInMs }
   }
 
-  /** Steps 2 to 4. */
-  async #suspect(tx: ScheduleTransaction, { key: [, sequence], state }: ScheduledJob): Promise<void> {
-    const groupSize = Math.ceil((state.groupSize ?? this.#options.concurrency) / 2)
-    const suspect: ScheduledJob = { key: [suspectAtMs, sequence], state: { ...state, groupSize } }
-    if (state.groupSize === 1) await this.#charge(tx, suspect, crashMessage)
-    else this.#tables.addWaiting(tx, suspect)
-  }
-
-  /** Claims as many of the oldest suspects as each of them allows in its group. */
-  async #claimSuspects(tx: ScheduleTransaction, limit: number): Promise<Lease[]> {
-    const group: ScheduledJob[] = []
-    let maxSize = limit
-    for (const job of await toJobs(tx.list([suspectAtMs], { limit, checkConflicts: false }))) {
-      maxSize = Math.min(maxSize, job.state.groupSize ?? 1)
-      if (group.length >= maxSize) break
-      group.push(job)
-    }
-    return group.map(({ key, state }) =>
-      this.#claimWaiting(tx, { key, state: { ...state, wasInterrupted: true, groupSize: group.length } }),
+  /** Makes the jobs whose leases have ended wait again, and returns their keys. */
+  async #returnInterrupted(tx: ScheduleTransaction, isOwn: (job: ScheduledJob) => boolean): Promise<ScheduleKey[]> {
+    const ended = [...this.ends].filter(([, endMs]) => endMs <= tx.startedAtMs).slice(0, maxEndedCount)
+    const jobs = await readLeases(
+      tx,
+      ended.map(([sequence]) => sequence),
+    )
+    return jobs.flatMap((job) =>
+      job !== undefined && job.state.leaseEndMs! <= tx.startedAtMs && !isOwn(job) ? [this.#interrupt(tx, job).key] : [],
     )
   }
 
-  #claimWaiting(tx: ScheduleTransaction, job: ScheduledJob): Lease {
-    this.#tables.removeWaiting(tx, job.key, jobKeyOf(job))
-    return this.#lease(tx, job)
+  #interrupt(tx: ScheduleTransaction, leased: ScheduledJob): ScheduledJob {
+    const job = asOf(leased, tx.startedAtMs)
+    tx.delete(leased.key)
+    this.#tables.addWaiting(tx, job)
+    return job
   }
 
-  #lease(tx: ScheduleTransaction, { key, state }: ScheduledJob): Lease {
-    const lease: Lease = { key, state: { ...state, lease: tx.version }, candidateKeys: [] }
-    this.#extend(tx, lease)
+  #extend(tx: ScheduleTransaction, lease: Lease): Lease {
+    const { visibilityTimeoutMs, maxInterruptions, backoffMs } = this.#options
+    const { interruptions = 0 } = lease.state
+    const leaseEndMs = tx.startedAtMs + visibilityTimeoutMs
+    const isDelayed = interruptions > 0 && interruptions + 1 < maxInterruptions
+    const maxDelayMs = backoff(Math.max(backoffMs, minInterruptionBackoffMs), interruptions)
+    const returnsAtMs = isDelayed ? leaseEndMs + randomBelow(this.#random, maxDelayMs) : lease.key[0]
+    tx.set(leaseKeyOf(lease), { ...lease.state, leaseEndMs, returnsAtMs })
     return lease
   }
 
-  #extend(tx: ScheduleTransaction, lease: Lease): void {
-    const key: ScheduleKey = [tx.startedAtMs + this.#options.visibilityTimeoutMs, lease.key[1]]
-    tx.set(key, lease.state)
-    lease.candidateKeys.push(key)
+  #addDeadLetter(tx: ScheduleTransaction, job: ScheduledJob, error: string): Promise<void> {
+    const { attempts, interruptions } = job.state
+    tx.in(this.#tables.deadLetters).set(jobKeyOf(job), { attempts, interruptions, error })
+    return this.#ids.release(tx, jobKeyOf(job))
   }
 
-  /** Counts a failed attempt. The job then waits at its key, or becomes a dead letter. */
-  async #charge(tx: ScheduleTransaction, job: ScheduledJob, error: string): Promise<void> {
-    const { key, state } = job
-    const attempts = state.attempts + 1
-    if (attempts < this.#options.maxAttempts) return this.#tables.addWaiting(tx, { key, state: { ...state, attempts } })
-
-    tx.in(this.#tables.deadLetters).set(jobKeyOf(job), { attempts, error })
-    await this.#ids.release(tx, jobKeyOf(job))
-  }
-
-  async #deleteOwned(tx: ScheduleTransaction, leases: readonly Lease[]): Promise<Lease[]> {
-    if (leases.length === 0) return []
-    const candidates = leases.flatMap((lease) => lease.candidateKeys.map((key) => ({ lease, key })))
-    // Deleting a key checks it for conflicts, and a lease that is lost never comes back.
-    const values = await tx.getMany(
-      candidates.map(({ key }) => key),
-      { checkConflicts: false },
-    )
-
-    const owned = new Set<Lease>()
-    for (const [index, { lease, key }] of candidates.entries()) {
-      const value = values[index]
-      if (typeof value !== 'object' || value.lease !== lease.state.lease) continue
-      tx.delete(key)
-      owned.add(lease)
-    }
-    return [...owned]
+  /** The time until the next delay or lease ends. */
+  async #findNextDue(tx: ScheduleTransaction, withinMs: number): Promise<number | undefined> {
+    if (withinMs === 0) return undefined
+    const nowMs = tx.startedAtMs
+    let nextMs = nowMs + withinMs
+    const options = { start: [nowMs + 1], end: [nextMs], limit: 1, checkConflicts: false }
+    for await (const [dueAtMs] of tx.keys([], options)) nextMs = dueAtMs
+    for (const endMs of this.ends.values()) if (endMs > nowMs) nextMs = Math.min(nextMs, endMs)
+    return nextMs - nowMs
   }
 }
 
-async function toJobs(entries: ReturnType<ScheduleTransaction['list']>): Promise<ScheduledJob[]> {
-  const jobs: ScheduledJob[] = []
-  for await (const entry of entries) jobs.push(toScheduledJob(entry))
-  return jobs
+const leaseKeyOf = ({ key }: Lease): ScheduleKey => [leasedAtMs, key[1]]
+const backoff = (firstMs: number, count: number) => Math.min(firstMs * 2 ** Math.min(count, 32), maxBackoffMs)
+const describeInterruptions = (count: number) =>
+  `the job was interrupted ${count} times: its process crashed, was blocked for the visibility timeout, or could not reach the database`
+
+/** A caller that depends on a lease writes its key, which checks it for conflicts. */
+async function readLeases(tx: ScheduleTransaction, sequences: string[]): Promise<(ScheduledJob | undefined)[]> {
+  if (sequences.length === 0) return []
+  const keys = sequences.map((sequence): ScheduleKey => [leasedAtMs, sequence])
+  const values = await tx.getMany(keys, { checkConflicts: false })
+  return values.map((value, index) => (value === undefined ? value : toScheduledJob({ key: keys[index]!, value })))
 }
 
-async function findNextDue(tx: ScheduleTransaction, withinMs: number): Promise<number | undefined> {
-  if (withinMs === 0) return undefined
-  const nowMs = tx.startedAtMs
-  const options = { start: [nowMs + 1], end: [nowMs + withinMs], limit: 1, checkConflicts: false }
-  for await (const [dueAtMs] of tx.keys([], options)) return dueAtMs - nowMs
-  return undefined
+async function findOwned(tx: ScheduleTransaction, leases: readonly Lease[]): Promise<Set<Lease>> {
+  const stored = await readLeases(
+    tx,
+    leases.map(({ key }) => key[1]),
+  )
+  return new Set(leases.filter(({ state }, index) => stored[index]?.state.lease === state.lease))
 }
-
-const crashMessage =
-  'the lease kept ending while the job ran: its process crashed, was blocked for the visibility timeout, or could not reach the database'

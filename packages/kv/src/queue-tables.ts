@@ -2,14 +2,11 @@ import { physicalMs } from '@stratakv/core'
 import { jsonCodec } from './codec.ts'
 import type { Subspace, Transaction } from './subspace.ts'
 
-/**
- * When a job is due, in Unix ms, and a unique string that orders the jobs of one millisecond. A running job is due again when
- * its lease ends. A job keeps its sequence wherever it moves.
- */
+/** When a job is due, in Unix ms, and a unique string that orders the jobs of one millisecond. A job keeps its sequence. */
 export type ScheduleKey = readonly [dueAtMs: number, sequence: string]
 
-/** The due time of a job that is suspected of crashing its process. See queue-leases.ts. */
-export const suspectAtMs = 0
+/** The due time of a job with a lease. No backlog can then hide a lease that has ended. */
+export const leasedAtMs = Number.MAX_SAFE_INTEGER - 1
 /** The due time of a job that waits for the end of another with its ID. See job-ids.ts. */
 export const blockedAtMs = Number.MAX_SAFE_INTEGER
 
@@ -22,12 +19,13 @@ export interface JobState {
   readonly sharesId?: true | undefined
   /** The number of attempts that have failed. */
   readonly attempts: number
-  /** Set while the job is running: the version of the transaction that claimed it. */
+  /** The number of its leases that have ended without a result. Default: 0. */
+  readonly interruptions?: number | undefined
+  /** Set while the job has a lease: the version of the transaction that claimed it. */
   readonly lease?: string | undefined
-  /** True if a lease has expired since its handler last ended. */
-  readonly wasInterrupted?: true | undefined
-  /** Only for a suspect: the number of suspects in its running group, or while it waits, the limit for that. */
-  readonly groupSize?: number | undefined
+  /** When the lease ends, and when the job is then due. Version 0.2.0 stored neither: both are the time in the key. */
+  readonly leaseEndMs?: number
+  readonly returnsAtMs?: number
 }
 
 /** Version 0.1.0 stored only the number of attempts. */
@@ -51,6 +49,22 @@ export function toScheduledJob({ key, value }: { key: ScheduleKey; value: Stored
   return { key, state: typeof value === 'number' ? { id: key[1], attempts: value } : value }
 }
 
+/**
+ * The job as it counts at `nowMs`, whether or not a consumer has seen its lease end. While the lease lasts, the key has
+ * its end. After that, the job has been interrupted and waits again.
+ */
+export function asOf(job: ScheduledJob, nowMs: number): ScheduledJob {
+  const [dueAtMs, sequence] = job.key
+  const { lease, leaseEndMs = dueAtMs, returnsAtMs = dueAtMs, interruptions = 0, ...rest } = job.state
+  if (lease === undefined) return job
+  if (leaseEndMs > nowMs) return { key: [leaseEndMs, sequence], state: job.state }
+  return { key: [returnsAtMs, sequence], state: { ...rest, interruptions: interruptions + 1 } }
+}
+
+export function compareKeys(left: ScheduleKey, right: ScheduleKey): number {
+  return left[0] - right[0] || Number(left[1] > right[1]) - Number(left[1] < right[1])
+}
+
 export function jobKeyOf({ key, state }: ScheduledJob): JobKey {
   return state.sharesId ? [state.id, key[1]] : [state.id]
 }
@@ -59,9 +73,9 @@ export function jobKeyOf({ key, state }: ScheduledJob): JobKey {
 export class QueueTables<Payload> {
   readonly payloads: Subspace<Payload, JobKey>
   readonly schedule: Subspace<StoredJobState, ScheduleKey>
-  /** Where each job that is not running is in the schedule, unless its ID implies that. */
+  /** Where each job without a lease is in the schedule, unless its ID implies that. */
   readonly waiting: Subspace<ScheduleKey, JobKey>
-  readonly deadLetters: Subspace<{ readonly attempts: number; readonly error: string }, JobKey>
+  readonly deadLetters: Subspace<Pick<JobState, 'attempts' | 'interruptions'> & { readonly error: string }, JobKey>
   readonly holders: Subspace<IdHolder, readonly [id: string]>
   /** It never has a value. Transactions delete a key of it in order to conflict with each other. */
   readonly guards: Subspace<never, readonly [id: string]>

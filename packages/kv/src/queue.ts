@@ -11,15 +11,18 @@ import type { Key } from './key.ts'
 import { type Consumer, type Job, type ListenOptions, listenOptionsCheck, QueueConsumer } from './queue-consumer.ts'
 import {
   type AnyTransaction,
+  asOf,
   blockedAtMs,
+  compareKeys,
   type JobKey,
   jobKeyOf,
+  leasedAtMs,
   QueueTables,
   type ScheduledJob,
-  suspectAtMs,
+  type ScheduleKey,
   toScheduledJob,
 } from './queue-tables.ts'
-import type { Snapshot, Subspace, Transaction } from './subspace.ts'
+import { retryWhileDiskFull, type Snapshot, type Subspace, type Transaction } from './subspace.ts'
 
 export { LeaseLostError } from './errors.ts'
 export type { Consumer, Job, ListenOptions } from './queue-consumer.ts'
@@ -42,13 +45,27 @@ export interface QueuedJob<Payload = unknown> {
   readonly id: string
   /** `undefined` if the codec or the schema rejects it. */
   readonly payload: Payload | undefined
-  /** A job whose process has crashed is `running` until a consumer finds that its lease has ended. */
+  /** A job is `running` until its lease ends, even if its process has crashed. */
   readonly state: 'waiting' | 'delayed' | 'running'
   /** The number of attempts that have failed. */
   readonly attempts: number
+  /** The number of its leases that have ended without a result. */
+  readonly interruptions: number
   /** When the job became or becomes due, or for a running one, when its lease ends. In Unix milliseconds by PD's clock. */
   readonly dueAtMs: number
 }
+
+/** A job that has failed or been interrupted too often. */
+export interface DeadLetter<Payload = unknown> extends Omit<QueuedJob<Payload>, 'state' | 'dueAtMs'> {
+  /**
+   * Why the last delivery failed: the name, code, message and stack of the error and of up to four causes. Each error has
+   * up to 1,000 characters, and so has each stack.
+   */
+  readonly error: string
+}
+
+/** The jobs that one transaction of `clear` deletes. */
+const clearBatchSize = 256
 
 const idCheck = is.satisfying(
   'a string of 1 to 1000 characters, without lone surrogates',
@@ -146,6 +163,30 @@ export class Queue<Payload = unknown> {
   }
 
   /**
+   * Deletes all jobs and dead letters, even while consumers run. A running job's signal is aborted with LeaseLostError when
+   * its lease would be renewed. It is not atomic: jobs may still start meanwhile, and one that is enqueued meanwhile
+   * may be dropped as a duplicate. After an error, call it again.
+   */
+  async clear(): Promise<void> {
+    const { schedule, deadLetters } = this.#tables
+    const snapshot = await schedule.snapshot()
+    const batch: { jobKey: JobKey; lastKey?: ScheduleKey }[] = []
+    const flush = async () => {
+      const jobs = batch.splice(0)
+      await retryWhileDiskFull(() =>
+        schedule.inOrder([], (transaction) => transaction((tx) => this.#ids.delete(tx, jobs))),
+      )
+    }
+
+    // Consumers work at the other end, so few of these transactions conflict with theirs.
+    for await (const entry of snapshot.list([], { reverse: true }))
+      if (batch.push({ jobKey: jobKeyOf(toScheduledJob(entry)), lastKey: entry.key }) === clearBatchSize) await flush()
+    for await (const jobKey of snapshot.in(deadLetters).keys())
+      if (batch.push({ jobKey }) === clearBatchSize) await flush()
+    await flush()
+  }
+
+  /**
    * Calls `handler` for each job, until the result or the database is closed. The job is completed when the handler
    * returns or resolves, and retried if it throws, rejects or times out. It and `options.onError` run in the
    * `AsyncLocalStorage` context of this call.
@@ -158,22 +199,26 @@ export class Queue<Payload = unknown> {
     return new QueueConsumer(this.#tables, handler, options)
   }
 
-  /**
-   * Iterates over the jobs at one moment, in the order of `dueAtMs`. The suspects of a crash come first, and the jobs that
-   * wait for another with their ID come last.
-   */
+  /** Iterates over the jobs at one moment, in the order of `dueAtMs`. Those that wait for another with their ID come last. */
   async *list(): AsyncGenerator<QueuedJob<Payload>> {
     const snapshot = await this.#tables.schedule.snapshot()
     const { nowMs } = snapshot
+    const describe = async (job: ScheduledJob, dueAtMs = job.key[0]): Promise<QueuedJob<Payload>> => {
+      const { id, attempts, interruptions = 0, lease } = job.state
+      const state = lease !== undefined ? 'running' : dueAtMs > nowMs ? 'delayed' : 'waiting'
+      return { id, payload: await this.#readPayload(snapshot, jobKeyOf(job)), state, attempts, interruptions, dueAtMs }
+    }
+
+    const leased: ScheduledJob[] = []
+    for await (const entry of snapshot.list([leasedAtMs])) leased.push(asOf(toScheduledJob(entry), nowMs))
+    leased.sort((left, right) => compareKeys(right.key, left.key))
+
     for await (const entry of snapshot.list()) {
       const job = toScheduledJob(entry)
-      if (await this.#ids.isDuplicate(snapshot, job)) continue
-
-      const { id, attempts, lease } = job.state
-      const isSetAside = job.key[0] === suspectAtMs || job.key[0] === blockedAtMs
-      const dueAtMs = isSetAside ? physicalMs(BigInt(`0x${entry.version}`)) : job.key[0]
-      const state = lease !== undefined ? 'running' : dueAtMs > nowMs ? 'delayed' : 'waiting'
-      yield { id, payload: await this.#readPayload(snapshot, jobKeyOf(job)), state, attempts, dueAtMs }
+      while (leased.length > 0 && compareKeys(leased.at(-1)!.key, job.key) < 0) yield await describe(leased.pop()!)
+      if (job.key[0] === leasedAtMs || (await this.#ids.isDuplicate(snapshot, job))) continue
+      const isBlocked = job.key[0] === blockedAtMs
+      yield await describe(asOf(job, nowMs), isBlocked ? physicalMs(BigInt(`0x${entry.version}`)) : undefined)
     }
   }
 
@@ -182,14 +227,16 @@ export class Queue<Payload = unknown> {
     return await this.#ids.count(await this.#tables.schedule.snapshot())
   }
 
-  /**
-   * Iterates over the jobs that have used up their attempts, by ID, which for generated IDs is oldest first. They stay until `retry` or `discard`. `error`
-   * is the message of the last attempt, and `payload` is `undefined` if the codec or the schema rejects it.
-   */
-  async *deadLetters(): AsyncGenerator<{ id: string; payload: Payload | undefined; attempts: number; error: string }> {
+  /** Iterates over the dead letters by ID, which for generated IDs is oldest first. They stay until they are retried or deleted. */
+  async *deadLetters(): AsyncGenerator<DeadLetter<Payload>> {
     const snapshot = await this.#tables.deadLetters.snapshot()
     for await (const { key, value } of snapshot.list())
-      yield { id: key[0], payload: await this.#readPayload(snapshot, key), ...value }
+      yield {
+        id: key[0],
+        payload: await this.#readPayload(snapshot, key),
+        ...value,
+        interruptions: value.interruptions ?? 0,
+      }
   }
 
   async #readPayload(snapshot: Pick<Snapshot, 'in'>, key: JobKey): Promise<Payload | undefined> {
@@ -202,7 +249,7 @@ export class Queue<Payload = unknown> {
   }
 
   /**
-   * Enqueues the oldest dead letter with this ID again, with all its attempts. Resolves to false, and changes nothing, if
+   * Enqueues the oldest dead letter with this ID again, with its attempts and interruptions reset. Resolves to false, and changes nothing, if
    * there is none or if another job with the ID has yet to start.
    */
   async retry(id: string): Promise<boolean> {

@@ -1,13 +1,13 @@
 import type { Instant } from '@stratakv/core'
 import type { Claim, Claimed } from './consumer-step.ts'
-import { type ScheduledJob, type ScheduleKey, suspectAtMs } from './queue-tables.ts'
+import { compareKeys, type ScheduleKey } from './queue-tables.ts'
 
 /** The watch reports new jobs. A poll finds the delays and leases that have ended, and the next that will. */
 const pollIntervalMs = 1000
 /** PD's time can stand still shortly before a job is due. */
 const minPollIntervalMs = 10
 
-const firstKey: ScheduleKey = [suspectAtMs + 1, '']
+const firstKey: ScheduleKey = [0, '']
 const lastKey: ScheduleKey = [Number.MAX_SAFE_INTEGER, '']
 
 /**
@@ -23,12 +23,7 @@ export class ScheduleCursor {
   /** The watch has yet to report any job before this key. */
   #position = firstKey
   #mayHaveDueJobs = false
-  #mayHaveSuspects = false
   #pollAt: Instant = Number.POSITIVE_INFINITY
-
-  get mayHaveSuspects(): boolean {
-    return this.#mayHaveSuspects
-  }
 
   get pollAt(): Instant {
     return this.#pollAt
@@ -37,30 +32,24 @@ export class ScheduleCursor {
   /** A watch reports all changes from now on. Nothing is known about the earlier ones. */
   onWatchStarted(now: Instant): void {
     this.#position = firstKey
-    this.#mayHaveSuspects = true
     this.#pollAt = now
   }
 
-  onJobWritten({ key, state }: ScheduledJob, dueInMs: number, now: Instant): void {
-    if (key[0] === suspectAtMs) {
-      this.#mayHaveSuspects = true
-      return
-    }
+  /** Must be called for each job that begins to wait. */
+  onJobWritten(key: ScheduleKey, dueInMs: number, now: Instant): void {
     this.#position = lowerKey(this.#position, key)
     if (dueInMs <= 0) this.#mayHaveDueJobs = true
-    // Nearly all leases are gone before they end.
-    else if (state.lease === undefined) this.#pollWithin(dueInMs, now)
+    else this.#pollWithin(dueInMs, now)
   }
 
   /** Returns `undefined` if there is nothing to look for. */
-  beginClaim({ count, includesSuspects }: Pick<Claim, 'count' | 'includesSuspects'>, now: Instant): Claim | undefined {
+  beginClaim(count: number, now: Instant): Claim | undefined {
     const isPoll = now >= this.#pollAt
-    if (!isPoll && !includesSuspects && !this.#mayHaveDueJobs) return undefined
-    const claim = { count, includesSuspects, start: this.#position, lookAheadMs: isPoll ? pollIntervalMs : 0 }
+    if (!isPoll && !this.#mayHaveDueJobs) return undefined
+    const claim = { count, start: this.#position, lookAheadMs: isPoll ? pollIntervalMs : 0 }
 
     this.#position = lastKey
     this.#mayHaveDueJobs = false
-    if (includesSuspects) this.#mayHaveSuspects = false
     if (isPoll) this.#pollAt = now + pollIntervalMs
     return claim
   }
@@ -69,7 +58,6 @@ export class ScheduleCursor {
   endClaim(claim: Claim, claimed: Claimed | undefined, now: Instant): void {
     this.#position = lowerKey(this.#position, claimed?.next ?? claim.start)
     this.#mayHaveDueJobs ||= claimed?.hasMore ?? true
-    this.#mayHaveSuspects ||= claimed?.leases.some(isSuspect) ?? claim.includesSuspects
     if (claimed?.nextDueInMs !== undefined) this.#pollWithin(claimed.nextDueInMs, now)
     if (claimed === undefined && claim.lookAheadMs > 0) this.#pollAt = now
   }
@@ -79,10 +67,6 @@ export class ScheduleCursor {
   }
 }
 
-export function isSuspect({ key }: ScheduledJob): boolean {
-  return key[0] === suspectAtMs
-}
-
-function lowerKey(left: ScheduleKey, right: ScheduleKey): ScheduleKey {
-  return left[0] < right[0] || (left[0] === right[0] && left[1] <= right[1]) ? left : right
+export function lowerKey(left: ScheduleKey, right: ScheduleKey): ScheduleKey {
+  return compareKeys(left, right) <= 0 ? left : right
 }

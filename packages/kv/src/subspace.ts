@@ -453,7 +453,8 @@ export class Snapshot<Value = unknown, K extends Key = Key> extends Reader<Value
   }
 }
 
-async function retryWhileDiskFull<T>(run: () => Promise<T>): Promise<T> {
+/** Repeats a transaction that deletes keys, until the space of those that were deleted before it has been freed. @internal */
+export async function retryWhileDiskFull<T>(run: () => Promise<T>): Promise<T> {
   for (let count = 0; ; count++) {
     try {
       return await run()

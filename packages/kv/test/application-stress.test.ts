@@ -68,8 +68,8 @@ describe.each(['a directory', 'a cluster'])('on %s', { timeout: 1_800_000 }, (ki
     let stopCount = 0
     try {
       for (let jobs = await collect(queue.list(), 200); jobs.length > 0; jobs = await collect(queue.list(), 200)) {
-        // Nothing can tell a job that is killed in each of its attempts from one that crashes.
-        const isAtRisk = jobs.some(({ id, attempts }) => id.startsWith('slow') && attempts >= 2)
+        // Nothing can tell a job that is killed again and again from one that crashes.
+        const isAtRisk = jobs.some(({ id, interruptions }) => id.startsWith('slow') && interruptions >= 2)
         const isAlmostDone = jobs.every(({ id }) => !id.startsWith('none')) && stopCount >= 8
         if (!isAlmostDone)
           consumers[randomBelow(random, 3)]!.child.kill(stopCount++ % 2 === 0 && !isAtRisk ? 'SIGKILL' : 'SIGTERM')

@@ -1,15 +1,10 @@
 import { ClosedError } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { type ConsumerOptions, ConsumerState, type SuspectLock } from '../src/consumer-state.ts'
+import { type ConsumerOptions, ConsumerState } from '../src/consumer-state.ts'
 import type { Claimed, Lease, Step } from '../src/consumer-step.ts'
-import { type JobState, suspectAtMs } from '../src/queue-tables.ts'
 
 const leaseMs = 8000
-const job = (id: string): Lease => ({ key: [100, id], state: { id, attempts: 0, lease: 'own' }, candidateKeys: [] })
-
-function suspect(id: string, state: Partial<JobState> = {}): Lease {
-  return { ...job(id), key: [suspectAtMs, id], state: { ...job(id).state, groupSize: 1, ...state } }
-}
+const job = (id: string): Lease => ({ key: [100, id], state: { id, attempts: 0, lease: 'own' } })
 
 /** Plays the driver, with a time that moves only in `wait`. Its first claim is in flight. */
 class Driver {
@@ -20,9 +15,9 @@ class Driver {
   step: Step | undefined
   now = 0
 
-  constructor(options: Partial<ConsumerOptions> = {}, lock: SuspectLock = { holder: undefined }) {
-    const defaults = { concurrency: 1, visibilityTimeoutMs: leaseMs, timeoutMs: Infinity, maxAttempts: 5 }
-    this.state = new ConsumerState({ ...defaults, ...options }, lock)
+  constructor(options: Partial<ConsumerOptions> = {}) {
+    const defaults = { concurrency: 1, visibilityTimeoutMs: leaseMs, timeoutMs: Infinity }
+    this.state = new ConsumerState({ ...defaults, ...options })
     this.state.cursor.onWatchStarted(0)
     this.advance()
   }
@@ -147,7 +142,7 @@ it('keeps outcomes and undetermined claims through a fault of any length, and th
 describe('the cursor', () => {
   it('moves back for a job that is committed during a claim', () => {
     const driver = new Driver()
-    driver.state.cursor.onJobWritten(job('late'), 0, 0)
+    driver.state.cursor.onJobWritten([100, 'late'], 0, 0)
     driver.commit()
     expect(driver.step?.claim?.start).toEqual([100, 'late'])
   })
@@ -159,36 +154,25 @@ describe('the cursor', () => {
   })
 })
 
-describe('suspects', () => {
-  it('hold up only other suspects, until their outcome is recorded', () => {
-    const lock = { holder: undefined }
-    const first = new Driver({ concurrency: 40 }, lock)
-    const lease = suspect('a')
-    first.commit([lease], { hasMore: true })
-    expect(first.step?.claim).toMatchObject({ count: 39, includesSuspects: false })
-    first.commit()
-    first.complete(lease)
+it('starts no handler after one has blocked, until its outcome is recorded and the other leases are renewed', () => {
+  const { state } = new Driver({ concurrency: 2 })
+  const [first, second] = [job('first'), job('second')]
+  const claimed: Claimed = { leases: [first, second], next: [500, ''], hasMore: false, nextDueInMs: undefined }
+  state.onCommitted({ renewed: new Set(), claimed }, 0)
+  state.advance(0)
+  expect(state.onLoaded(first, 0)).toBe('run')
 
-    const second = new Driver({}, lock)
-    expect(second.step?.claim).toMatchObject({ count: 1, includesSuspects: false })
-    first.wait(0, () => first.commit())
-    second.commit()
-    expect(second.step?.claim?.includesSuspects).toBe(true)
-  })
+  const afterBlock = leaseMs / 5
+  state.onJobEnded(first, { type: 'completed' })
+  expect(state.onLoaded(second, afterBlock)).toBe('wait')
+  const outcomes = new Map([[first, { type: 'completed' }]])
+  expect(state.advance(afterBlock)).toMatchObject([{ type: 'transact', step: { outcomes, renewals: [second] } }])
 
-  it.each([
-    ['release the lock after ten leases', 0, false],
-    ['keep the lock in their last attempt', 4, true],
-  ])('that hang %s', (_, attempts, isHeld) => {
-    const lock = { holder: undefined }
-    const driver = new Driver({}, lock)
-    driver.commit([suspect('a', { attempts })])
-    driver.wait(9 * leaseMs, () => driver.commit())
-    expect(lock.holder).toBe(driver.state)
-
-    driver.wait(2 * leaseMs, () => driver.commit())
-    expect(lock.holder !== undefined).toBe(isHeld)
-  })
+  // However slow the commit is, it lets the job start.
+  const afterCommit = afterBlock + leaseMs / 2
+  state.onCommitted({ renewed: new Set([second]), claimed: undefined }, afterCommit)
+  expect(state.advance(afterCommit)).toContainEqual({ type: 'resume' })
+  expect(state.onLoaded(second, afterCommit)).toBe('run')
 })
 
 describe('close', () => {
@@ -230,6 +214,6 @@ it.each(['timer', 'payload'])(
     state.advance(0)
 
     if (first === 'timer') state.advance(leaseMs)
-    expect(state.onLoaded(lease, leaseMs)).toBe(false)
+    expect(state.onLoaded(lease, leaseMs)).toBe('skip')
   },
 )

@@ -51,8 +51,8 @@ it('retries with backoff, and keeps a job that always fails as a dead letter', a
   const id = await queue.enqueue('bad')
   const consumer = listen(() => Promise.reject(new Error('no luck')), { maxAttempts: 3, backoffMs: 100_000 })
   for (const delayMs of [100_000, 200_000]) {
-    const remainingMs = () =>
-      db.transaction(async (tx) => ((await collect(tx.keys(['jobs', 'schedule'])))[0]![2] as number) - tx.startedAtMs)
+    const remainingMs = async () =>
+      (await collect(queue.list()))[0]!.dueAtMs - (await db.transaction((tx) => tx.startedAtMs))
     await expect.poll(remainingMs).toBeGreaterThan(delayMs - 50_000)
     expect(await remainingMs()).toBeLessThanOrEqual(delayMs)
     await advance(delayMs)
@@ -60,7 +60,9 @@ it('retries with backoff, and keeps a job that always fails as a dead letter', a
   await drained()
   await consumer.close()
   expect([jobs.map(({ attempt }) => attempt), errors.length]).toEqual([[1, 2, 3], 3])
-  expect(await collect(queue.deadLetters())).toEqual([{ id, payload: 'bad', attempts: 3, error: 'no luck' }])
+  expect(await collect(queue.deadLetters())).toEqual([
+    { id, payload: 'bad', attempts: 3, interruptions: 0, error: expect.stringMatching(/^Error: no luck\n +at /) },
+  ])
   expect([await queue.retry(id), await queue.retry(id)]).toEqual([true, false])
   listen(() => Promise.reject('again'), { maxAttempts: 1 })
   await drained()
@@ -246,7 +248,7 @@ it('goes on when a handler never settles, or throws something that has no messag
   await drained()
   expect(await collect(queue.deadLetters())).toMatchObject([
     { attempts: 2, error: expect.stringContaining('within 20 ms') },
-    { attempts: 1, error: '[object Object]' },
+    { attempts: 1, error: '[Object: null prototype] {}' },
   ])
 })
 

@@ -72,7 +72,7 @@ export class Handle {
         if (jobId === undefined) this.#checkError(error)
       }
 
-      const timing = { visibilityTimeoutMs: 1000, backoffMs: 10 }
+      const timing = { visibilityTimeoutMs: 1000, backoffMs: 10, maxInterruptions: 100 }
       this.queue<Payload>(request, name).listen(checkedHandler, { ...timing, ...options, onError })
     })
   }

@@ -5,14 +5,12 @@ import { waitUntilDrained } from './jobs.ts'
 import type { KvWorkload } from './workload.ts'
 
 const healthyJobCount = 5
-const maxAttempts = 2
-/** Two crashes make the job a suspect, three isolate it among six, and the rest are its attempts. One is to spare. */
-const maxCrashCount = 2 + 3 + maxAttempts + 1
+const maxInterruptions = 6
 const deadLetterTimeoutMs = 120_000
 
 type Payload = 'poison' | 'healthy'
 
-/** On request, enqueues a job that kills its process among healthy ones. It alone must become a dead letter. */
+/** On request, enqueues a job that kills its process among healthy ones. It must become a dead letter, and the others only at the limit. */
 export class PoisonJobs implements KvWorkload {
   readonly maxPauseMs = 500
   /** The ID of the poison job, until it is a dead letter and the healthy jobs have completed. */
@@ -31,7 +29,9 @@ export class PoisonJobs implements KvWorkload {
   }
 
   start(handle: Handle): void {
-    handle.listen<Payload>('poison', { concurrency: 8, maxAttempts }, (job) => this.#run(handle, job))
+    handle.listen<Payload>('poison', { concurrency: 8, maxAttempts: 1, maxInterruptions }, (job) =>
+      this.#run(handle, job),
+    )
   }
 
   async step(handle: Handle): Promise<void> {
@@ -51,10 +51,12 @@ export class PoisonJobs implements KvWorkload {
         }
       })
 
-      const isDrained = (await queue.count()) === 0 && this.#completed.size === healthyJobCount
-      for await (const { id, payload, error } of queue.deadLetters()) {
-        if (payload !== 'poison') handle.machine.reportViolation(`a healthy job became a dead letter: ${error}`)
-        if (id === this.#poisonId && isDrained) this.#poisonId = undefined
+      const isDrained = (await queue.count()) === 0
+      for await (const { id, payload, interruptions, error } of queue.deadLetters()) {
+        if (interruptions !== maxInterruptions)
+          handle.machine.reportViolation(`a job became a dead letter after ${interruptions} interruptions: ${error}`)
+        if (payload === 'healthy') await queue.retry(id)
+        if (id === this.#poisonId && isDrained && this.#completed.size === healthyJobCount) this.#poisonId = undefined
       }
     })
   }
@@ -70,7 +72,7 @@ export class PoisonJobs implements KvWorkload {
 
     machine.logger.info(`${id} kills process ${process.pid}`)
     machine.count('crashes by poison jobs')
-    if (++this.#crashCount > maxCrashCount) machine.reportViolation(`${id} has killed ${this.#crashCount} processes`)
+    if (++this.#crashCount > maxInterruptions) machine.reportViolation(`${id} has killed ${this.#crashCount} processes`)
     await new Promise(() => process.clock.immediate(() => process.kill()))
   }
 }
