@@ -148,7 +148,6 @@ it.each<[string, Partial<StoreStats>, number]>([
   ['mixed-versions', { release: '1.1.0' }, 0],
   ['store-unreachable', { probes: { 3: false } }, 10],
   ['resolved-ts-stalled', { resolvedTsStalledMs: 400_000 }, 0],
-  ['gc-blocked', { gcBlockedMs: 4_000_000 }, 0],
 ])('reports %s for a store with %o after %s s, until that ends', async (type, fields, toleratedSeconds) => {
   const it = await cluster()
   it.stats[2] = fields
@@ -510,6 +509,19 @@ it('reports an unsafe recovery that a restart of PD has interrupted', async () =
   const args = ['recover', 'stores', '2,3', '--yes']
   expect(it.problem('recovery-unfinished').advice.action).toEqual({ kind: 'stratakv', args })
   expect(() => it.sample.pd.unsafeRecovery.start([2, 3], { timeoutMs: 1000, isDryRun: false })).not.toThrow()
+})
+
+it('keeps reporting blocked GC until a new GC leader has had time for a run', async () => {
+  const it = await cluster()
+  it.stats[1] = { gcBlockedMs: 4_000_000 }
+  await it.pass(10)
+  expect(it.problem('gc-blocked').storeIds).toEqual([1])
+
+  it.stats = {}
+  await it.pass(90)
+  expect(it.types()).toEqual(['gc-blocked'])
+  await it.pass(40)
+  expect(it.types()).toEqual([])
 })
 
 it('advises to delete a service safe point with a request that works for any name', async () => {

@@ -8,6 +8,8 @@ import { minuteMs, storeConfig } from './settings.ts'
 const maxUnnoticedMs = 6 * minuteMs
 /** A problem may be reported this long after its property was last in doubt. PD learns of changes from heartbeats. */
 const maxStaleMs = 3 * minuteMs
+/** A new PD leader has no history, so it needs this long to notice a lack of progress. It sees placement at once. */
+const newLeaderMs = 4 * minuteMs
 const hourMs = 60 * minuteMs
 
 /** Between these two, a report may go either way. */
@@ -25,6 +27,7 @@ export class PropertyChecker {
   /** By the type of problem that denies the property. */
   readonly #history = new Map<string, { trueAt: number; doubtedAt: number }>()
   readonly #processes = new Map<StoreMachine, { last: StoreProcess | undefined; restartedAt: number[] }>()
+  #leader: { readonly pd: unknown; readonly since: number } | undefined
   #excessLeaders = 0
   #gcAgeMs = 0
 
@@ -35,14 +38,18 @@ export class PropertyChecker {
   /** Must be called every few seconds. Returns a violation. */
   check(problems: readonly ClusterProblem[] | undefined): string | undefined {
     const now = this.#cluster.clock.now()
+    const { pd } = this.#cluster
+    if (this.#leader?.pd !== pd) this.#leader = { pd, since: now }
+    const hasHistory = now - this.#leader.since > newLeaderMs
+
     for (const [type, { isFalse, isInDoubt }] of Object.entries(this.#verdicts())) {
       const history = this.#history.get(type) ?? { trueAt: now, doubtedAt: now }
       this.#history.set(type, history)
       if (!isFalse) history.trueAt = now
       if (isInDoubt) history.doubtedAt = now
 
-      if (problems?.length === 0 && now - history.trueAt > maxUnnoticedMs)
-        return `the report is clean, but lacks ${type}`
+      const isDue = now - history.trueAt > maxUnnoticedMs && (hasHistory || type === 'single-point-of-failure')
+      if (problems?.length === 0 && isDue) return `the report is clean, but lacks ${type}`
       const reported = problems?.find((problem) => problem.type === type)
       if (reported !== undefined && now - history.doubtedAt > maxStaleMs) return `a false alarm: ${reported.message}`
     }

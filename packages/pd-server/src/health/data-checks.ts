@@ -32,12 +32,6 @@ const maxExternalGcAgeMs = 24 * 3_600_000
 
 const listLocks = { kind: 'stratakv', args: ['locks'] } as const
 
-/** The stores whose last heartbeat has this field, and its highest value as text. */
-function reportsOf(survey: ClusterSurvey, field: 'resolvedTsStalledMs' | 'gcBlockedMs') {
-  const storeIds = survey.reporting((stats) => stats[field] !== undefined)
-  return { storeIds, duration: formatSeconds(Math.max(0, ...survey.up.map(({ stats }) => stats?.[field] ?? 0))) }
-}
-
 /** A person must decide what to do, because removing a record also removes the protection that it gave. */
 function malformedRecords(survey: ClusterSurvey): Diagnosis[] {
   const records = ownRecordPrefixes.flatMap((prefix) => readRecords(survey, prefix))
@@ -50,18 +44,20 @@ function malformedRecords(survey: ClusterSurvey): Diagnosis[] {
 }
 
 function stalledResolvedTs(survey: ClusterSurvey): Diagnosis[] {
-  const { storeIds, duration } = reportsOf(survey, 'resolvedTsStalledMs')
+  const storeIds = survey.reporting((stats) => stats.resolvedTsStalledMs !== undefined)
   if (storeIds.length === 0) return []
+  const duration = formatSeconds(Math.max(...survey.up.map(({ stats }) => stats?.resolvedTsStalledMs ?? 0)))
   const message = `The resolved timestamp is ${duration} behind, which delays stale reads, change feeds and followed backups. Stores: ${storeIds.join(', ')}.`
   const advice = 'The usual cause is a stuck lock. List the oldest locks, and end their transactions.'
   return [{ type: 'resolved-ts-stalled', storeIds, message, advice, action: listLocks }]
 }
 
 function blockedGc(survey: ClusterSurvey): Diagnosis[] {
-  const { storeIds, duration } = reportsOf(survey, 'gcBlockedMs')
-  if (storeIds.length === 0) return []
+  const block = survey.pd.health.gcBlock(survey.nowMs)
+  if (block === undefined) return []
+  const storeIds = [block.storeId]
   const [lowest] = survey.pd.gc.serviceSafePoints().toSorted((left, right) => Number(left.safePoint - right.safePoint))
-  const blockedBy = `GC is ${duration} behind gc.life-time, so old versions accumulate. It is blocked by`
+  const blockedBy = `GC is ${formatSeconds(block.lagMs)} behind gc.life-time, so old versions accumulate. It is blocked by`
   if (lowest === undefined || ['gc_worker', builtInGcServiceId].includes(lowest.serviceId)) {
     const reader = blockingReader(survey, lowest?.safePoint)
     if (reader !== undefined) {

@@ -22,6 +22,9 @@ const symptoms = {
 /** Older history does not count, so that a store is not reported long after it has recovered. */
 const maxBusyMs = 60_000
 
+/** Only the GC leader reports blocked GC. When another store takes that role, it needs a minute to start its first run. */
+const gcHandoverMs = 120_000
+
 type Symptom = keyof typeof symptoms
 
 interface StoreHistory {
@@ -41,6 +44,7 @@ export class HealthHistory {
   readonly #stores = new Map<StoreId, StoreHistory>()
   /** Only regions with a pending or down peer have an entry. */
   readonly #laggingSinceMs = new Map<RegionId, ReadonlyMap<StoreId, number>>()
+  #gcBlock: { readonly storeId: StoreId; readonly lagMs: number; readonly reportedAtMs: number } | undefined
   #lastJoinMs = Number.NEGATIVE_INFINITY
 
   /** @param before the store's record without this heartbeat */
@@ -52,6 +56,8 @@ export class HealthHistory {
     const elapsedMs = nowMs - (continued?.lastSeenMs ?? nowMs)
     const busyMs = (continued?.busyMs ?? 0) + (continued?.symptomSinceMs.has('busy') ? elapsedMs : -elapsedMs)
 
+    if (stats.gcBlockedMs !== undefined)
+      this.#gcBlock = { storeId: stats.storeId, lagMs: stats.gcBlockedMs, reportedAtMs: nowMs }
     this.#stores.set(stats.storeId, {
       upSinceMs: continued?.upSinceMs ?? nowMs,
       lastSeenMs: nowMs,
@@ -72,6 +78,11 @@ export class HealthHistory {
 
   onRegionRemoved(id: RegionId): void {
     this.#laggingSinceMs.delete(id)
+  }
+
+  /** The latest report of blocked GC, unless it is out of date. */
+  gcBlock(nowMs: number): { readonly storeId: StoreId; readonly lagMs: number } | undefined {
+    return this.#gcBlock !== undefined && nowMs - this.#gcBlock.reportedAtMs < gcHandoverMs ? this.#gcBlock : undefined
   }
 
   /** Must be called when a new store has registered. */
