@@ -38,6 +38,16 @@ describe('SnapshotThrottle', () => {
     expect(clock.now()).toBe(500)
   })
 
+  it('releases a waiting caller when the rate is raised', async () => {
+    const clock = simulatedClock()
+    const rate = new SnapshotThrottle(clock, 1)
+    await rate.consume(1000)
+    const waiting = rate.consume(1000)
+    rate.setRate(1000)
+    await clock.settle(waiting, 10_000)
+    expect(clock.now()).toBe(1000)
+  })
+
   it('has no limit at 0', async () => {
     const clock = simulatedClock()
     const rate = new SnapshotThrottle(clock, 0)

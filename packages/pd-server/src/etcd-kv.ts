@@ -1,3 +1,4 @@
+import { ownRecordPrefixes } from '@stratakv/cluster-records'
 import { compareBytes, MiB } from '@stratakv/core'
 import { overLimit, toHex } from '@stratakv/core/internal'
 import { InvalidEtcdRequestError } from './errors.ts'
@@ -25,6 +26,9 @@ const quotas: readonly { readonly limit: number; readonly sizeOf: (entry: EtcdKe
   { limit: MiB(1.5), sizeOf: ({ key }) => key.length },
   { limit: MiB(64), sizeOf: ({ value }) => value.length },
 ]
+
+/** StrataKV's own records may exceed a quota by this factor if they have no lease. Otherwise no new store could start. */
+const ownRecordsFactor = 1.1
 
 /**
  * The etcd key-value store that programs access through PD's endpoint, with leases and a bounded history. A write is
@@ -167,11 +171,15 @@ export class EtcdKv {
 
   /** @throws InvalidEtcdRequestError if the changes would exceed a quota */
   #prepareEntries(staged: ReadonlyMap<string, EtcdKeyValue | undefined>): PreparedChange {
+    const isOwn = (entry: EtcdKeyValue | undefined) =>
+      entry === undefined ||
+      (!entry.lease && ownRecordPrefixes.some((prefix) => Buffer.from(entry.key).toString().startsWith(prefix)))
+    const factor = [...staged.values()].every(isOwn) ? ownRecordsFactor : 1
     const usage = quotas.map(({ limit, sizeOf }, index) => {
       const size = (entry: EtcdKeyValue | undefined) => (entry === undefined ? 0 : sizeOf(entry))
       let used = this.#usage[index]!
       for (const [hex, entry] of staged) used += size(entry) - size(this.#entries.get(hex))
-      if (used > limit && used > this.#usage[index]!)
+      if (used > factor * limit && used > this.#usage[index]!)
         throw overLimit('pd-metadata', new InvalidEtcdRequestError('mvcc: database space exceeded'))
       return used
     })

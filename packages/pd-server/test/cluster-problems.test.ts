@@ -285,7 +285,7 @@ describe('work without progress', () => {
     await it.pass(180)
     expect(it.types()).not.toContain('repair-stalled')
     await it.pass(30)
-    expect(it.problem('repair-stalled').advice.text).toContain('No setting explains it')
+    expect(it.problem('repair-stalled').advice.text).toContain('No setting of PD explains it')
     expect(it.problem('under-replicated').advice.action).toEqual({ kind: 'inspect' })
   })
 
@@ -335,6 +335,40 @@ it.each<[string[], Partial<StoreStats>]>([
   expect(it.types()).toEqual(types)
   await it.sample.pd.storeHeartbeat({ ...stats(2), ...counts, ...uptime(610_000) })
   expect(it.types()).toEqual([])
+})
+
+it('reports a store that keeps falling silent, also while it is connected', async () => {
+  const it = await cluster()
+  for (const expected of [[], [], ['store-unreachable']]) {
+    it.silent = [2]
+    await it.pass(20)
+    it.silent = []
+    await it.pass(10)
+    expect(it.types()).toEqual(expected)
+  }
+  await it.pass(600)
+  expect(it.types()).toEqual([])
+})
+
+it('reports a store that no placement rule allows', async () => {
+  const it = await cluster(4)
+  await it.request('POST', '/store/4/label', { engine: 'rocksdb' })
+  await it.pass(30)
+  expect(it.problem('balancing-stalled').storeIds).toEqual([4])
+})
+
+it('does not advise to wait if the rules together ask for more replicas than there are stores', async () => {
+  const it = await cluster()
+  await it.request('POST', '/config/rule', { group_id: 'pd', id: 'learners', role: 'learner', count: 1 })
+  await it.pass(30)
+  expect(it.problem('under-replicated').advice.action).toEqual({ kind: 'add-store' })
+})
+
+it('reports that the only member of PD runs on one of several machines', async () => {
+  const it = await cluster()
+  it.stats[1] = { pdMemberId: Number(it.sample.pd.memberId) }
+  await it.pass(30)
+  expect(it.problem('single-point-of-failure').message).toContain('PD does not survive the loss of one node')
 })
 
 it('refuses to remove a running store by force while another is down', async () => {
@@ -592,6 +626,19 @@ describe('a PD member', () => {
     follower.syncMs = 0
     await group.clock.advance(10_000)
     expect(problems()).toEqual([])
+  })
+
+  it('is reported if it shares a machine with another of three', async () => {
+    const { group, leader, problems } = await startGroup(3)
+    const pd = leader.member!.current!
+    await group.clock.settle(pd.bootstrap(storeMeta(1), region(2, wholeRange)), 5000)
+    for (const [index, host] of ['a', 'a', 'b'].entries())
+      await group.clock.settle(pd.putStore({ ...storeMeta(index + 1), labels: [{ key: 'host', value: host }] }), 5000)
+    await group.clock.advance(30_000)
+    for (const [index, { member }] of group.machines.entries())
+      await pd.storeHeartbeat({ ...stats(index + 1), pdMemberId: member!.self.id })
+
+    expect(problems().map(({ message }) => message)).toContainEqual(expect.stringContaining('runs 2 of its 3 members'))
   })
 
   it('is reported with its store if its removal leaves two', async () => {

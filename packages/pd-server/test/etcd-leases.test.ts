@@ -87,6 +87,8 @@ describe('etcd leases', () => {
     const names = (batch: number) => Array.from({ length: 100 }, (_, index) => `${batch}/${index}/`.padEnd(157, 'x'))
     for (let batch = 0; batch < 100; batch++) await attach(pd, id, ...names(batch))
     await expect(attach(pd, id, 'one more')).rejects.toThrow('etcdserver: mvcc: database space exceeded')
+    await expect(attach(pd, id, '/stratakv/leased')).rejects.toThrow('database space exceeded')
+    await attach(pd, 0n, '/stratakv/own-record')
     expect(pd.etcd.eventsAt(await pd.etcd.leases.revoke(id))).toHaveLength(10_000)
     await attach(pd, 0n, 'one more')
     await pd.close()

@@ -83,6 +83,8 @@ export type GcRunResult =
 export const safePointCacheIntervalMs = 100_000
 /** Maximum delay before the first run, before a retry, and between checks of whether this store is the GC leader. */
 const recheckIntervalMs = 60_000
+/** A pause between runs delays GC if it is longer than this, which is the default of `gc.run-interval`. */
+const usualIntervalMs = 600_000
 /** Minimum TTL of the service safe point that limits TiDB's GC. */
 const minLimitTtlMs = 3_600_000
 
@@ -105,8 +107,8 @@ export class GcCoordinator {
   #lastSafePoint: Timestamp | undefined
   /** By how much the last run stayed behind its target, in ms. */
   #heldBackMs = 0
-  /** When the first of the consecutive failed or skipped runs ended. */
-  #failingSince: Instant | undefined
+  /** From when GC counts as delayed: the first of the consecutive failed or skipped runs, or the end of a usual pause. */
+  #delayedSince: Instant | undefined
   /** Set between scheduled runs. */
   #timer: Timer | undefined
 
@@ -126,13 +128,13 @@ export class GcCoordinator {
   }
 
   /**
-   * How far a transaction, a long-lived reader, a service safe point or failed runs hold the safe point back, in ms. 0
+   * How far a transaction, a long-lived reader, a service safe point, or failed or rare runs hold the safe point back, in ms. 0
    * unless this store is the GC leader, and while an application other than TiDB manages the safe point.
    */
   get lagMs(): number {
     const { clock, isGcLeader } = this.#deps
-    const failingMs = this.#failingSince === undefined ? 0 : clock.now() - this.#failingSince
-    const lagMs = this.#heldBackMs + failingMs
+    const delayMs = this.#delayedSince === undefined ? 0 : Math.max(0, clock.now() - this.#delayedSince)
+    const lagMs = this.#heldBackMs + delayMs
     return lagMs > 0 && isGcLeader() ? lagMs : 0
   }
 
@@ -272,6 +274,10 @@ export class GcCoordinator {
     })
   }
 
+  #markDelayed(): void {
+    this.#delayedSince = Math.min(this.#delayedSince ?? Infinity, this.#deps.clock.now())
+  }
+
   /**
    * Runs GC if this store is the GC leader, and logs the result. Returns the delay until the next run in milliseconds.
    */
@@ -285,14 +291,16 @@ export class GcCoordinator {
       this.#heldBackMs = 0
       // Turning GC off holds it back like a failure, unless another program has taken over.
       const isNeglected = isGcLeader() && (await this.#manager().catch(() => undefined)) === 'built-in'
-      if (isNeglected && this.#failingSince === undefined) logger.info('GC does not run, because gc.enable is false')
-      this.#failingSince = isNeglected ? (this.#failingSince ?? this.#deps.clock.now()) : undefined
+      if (isNeglected && this.lagMs === 0) logger.info('GC does not run, because gc.enable is false')
+      if (isNeglected) this.#markDelayed()
+      else this.#delayedSince = undefined
       return Math.min(recheckIntervalMs, runIntervalMs)
     }
 
     try {
       const outcome = await this.run()
-      this.#failingSince = undefined
+      const isBuiltIn = outcome.type === 'advanced' || outcome.type === 'blocked'
+      this.#delayedSince = isBuiltIn ? this.#deps.clock.now() + usualIntervalMs : undefined
       if (outcome.type === 'external') this.#heldBackMs = 0
       this.#runCounter.add(1, outcome.type)
       this.#logOutcome(outcome)
@@ -300,7 +308,7 @@ export class GcCoordinator {
     } catch (error) {
       if (this.#abort.signal.aborted) return runIntervalMs
       const nextMs = Math.min(recheckIntervalMs, runIntervalMs)
-      this.#failingSince ??= this.#deps.clock.now()
+      this.#markDelayed()
       this.#runCounter.add(1, 'failed')
       logger.warn('failed to advance the GC safe point', { error: String(error), retryInMs: nextMs })
       return nextMs

@@ -243,6 +243,15 @@ describe('the schedule', () => {
     expect(coordinator.lagMs).toBe(0)
   })
 
+  it('counts a pause between runs as lag once it is longer than the default interval', async () => {
+    coordinator.update({ lifeTimeMs: 10 * minute, runIntervalMs: 600 * minute })
+    coordinator.start()
+    await clock.advance(minute + safePointCacheIntervalMs + 10 * minute)
+    expect(coordinator.lagMs).toBe(0)
+    await clock.advance(30 * minute)
+    expect(coordinator.lagMs).toBe(30 * minute)
+  })
+
   it('retries a minute after a failure', async () => {
     resolve = () => Promise.reject(new Error('a region does not respond'))
     coordinator.start()

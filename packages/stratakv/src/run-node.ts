@@ -1,4 +1,4 @@
-import { type Logger, MiB, StrataError, systemClock } from '@stratakv/core'
+import { type Logger, MiB, StrataError, sleep, systemClock } from '@stratakv/core'
 import { embeddedClock } from '@stratakv/core/internal'
 import type { Dashboard } from '@stratakv/dashboard'
 import { type FaultOptions, type Faults, faultInjection } from '@stratakv/fault-injection'
@@ -213,9 +213,11 @@ export async function runAndExit(run: () => Promise<void>): Promise<never> {
   process.once('beforeExit', watchExit)
   await withErrorReporting(run)
   process.off('beforeExit', watchExit).off('exit', reportStall)
-  for (const stream of [process.stdout, process.stderr]) {
-    await new Promise((resolve) => stream.on('error', resolve).write('', resolve))
-  }
+  const flushed = [process.stdout, process.stderr].map(
+    (stream) => new Promise((resolve) => stream.on('error', resolve).write('', resolve)),
+  )
+  // Nobody may be reading the output.
+  await Promise.race([Promise.all(flushed), sleep(systemClock(), 1000)])
   process.exit()
 }
 

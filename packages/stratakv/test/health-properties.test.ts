@@ -1,6 +1,7 @@
 // @module-tag long
-import { execFile } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { execFile, execFileSync, spawn } from 'node:child_process'
+import { closeSync, constants, openSync, writeFileSync } from 'node:fs'
+import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { PdHttpClient } from '@stratakv/client/pd-http'
@@ -37,6 +38,16 @@ it('doctor reports addresses of different clusters, and other commands refuse th
     code: 1,
     output: expect.stringContaining('do not belong to one cluster'),
   })
+})
+
+it('doctor reports a copy of a data directory that runs beside the original', async () => {
+  const directory = await newDirectory()
+  const start = (name: string) => startNode({ command, flags: [...anyPorts, `--data-dir=${directory}/${name}`] })
+  await (await start('a')).stop('SIGTERM')
+  await cp(`${directory}/a`, `${directory}/b`, { recursive: true })
+
+  const pd = `--pd=${(await Promise.all(['a', 'b'].map(start))).map((node) => node.pd)}`
+  expect(await run('doctor', pd)).toMatchObject({ code: 1, output: expect.stringContaining('to a copy of cluster') })
 })
 
 it('doctor reports a single node after its third crash, and counts no clean restart as one', async () => {
@@ -83,6 +94,22 @@ it('nodes become ready at the first start, after a restart of all, and while one
     nodes = await start(indexes)
     await expectReady(indexes)
   }
+})
+
+it.skipIf(process.platform === 'win32')('a node exits at SIGTERM although its output is a full pipe', async () => {
+  const pipe = join(await newDirectory(), 'pipe')
+  execFileSync('mkfifo', [pipe])
+  const fd = openSync(pipe, constants.O_RDWR | constants.O_NONBLOCK)
+  onTestFinished(() => closeSync(fd))
+  expect(() => writeFileSync(fd, Buffer.alloc(2 ** 21))).toThrow('EAGAIN')
+
+  const status = `127.0.0.1:${(await freePorts(1))[0]}`
+  const args = [command, 'server', ...anyPorts, `--status-addr=${status}`, `--data-dir=${pipe}.data`]
+  const child = spawn(process.execPath, args, { stdio: ['ignore', fd, fd] })
+  onTestFinished(() => void child.kill('SIGKILL'))
+  await expect.poll(async () => (await fetch(`http://${status}/ready`)).status).toBe(200)
+  child.kill('SIGTERM')
+  await expect.poll(() => child.exitCode).toBe(0)
 })
 
 it('a store that has been removed and purged is not ready', async () => {

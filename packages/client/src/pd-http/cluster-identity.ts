@@ -8,7 +8,10 @@ export interface ClusterEndpoints {
   readonly endpoints: readonly string[]
 }
 
-/** Asks each endpoint for its cluster. The cluster with the most endpoints comes first. Silent endpoints are left out. */
+/**
+ * Asks each endpoint for its cluster. The cluster with the most endpoints comes first. Silent endpoints are left out. A copy
+ * of a cluster has the same ID, but no member at the same address.
+ */
 export async function groupByCluster(
   { endpoints, security }: PdHttpOptions,
   timeoutMs: number,
@@ -18,25 +21,35 @@ export async function groupByCluster(
     try {
       const { text } = await new PdHttpClient({ endpoints: [endpoint], security }).getRaw('/pd/api/v1/members', signal)
       // The ID is a JSON number that parsing would round.
-      return /"cluster_id":\s*([1-9]\d*)/.exec(text)?.[1]
+      const clusterId = /"cluster_id":\s*([1-9]\d*)/.exec(text)?.[1]
+      const memberUrls: readonly string[] = text.match(/"https?:[^"]+"/g) ?? []
+      return clusterId === undefined ? undefined : { clusterId, memberUrls, endpoints: [endpoint] }
     } catch (error) {
       if (!(error instanceof StrataError) && !signal.aborted) throw error
       return undefined
     }
   }
-  const ids = await Promise.all(endpoints.map(ask))
-  return [...new Set(ids)]
-    .filter((clusterId) => clusterId !== undefined)
-    .map((clusterId) => ({ clusterId, endpoints: endpoints.filter((_, index) => ids[index] === clusterId) }))
-    .sort((left, right) => right.endpoints.length - left.endpoints.length)
+  const clusters: NonNullable<Awaited<ReturnType<typeof ask>>>[] = []
+  for (const response of await Promise.all(endpoints.map(ask))) {
+    if (response === undefined) continue
+    const same = clusters.find(
+      ({ clusterId, memberUrls }) =>
+        clusterId === response.clusterId &&
+        (memberUrls.length * response.memberUrls.length === 0 ||
+          memberUrls.some((url) => response.memberUrls.includes(url))),
+    )
+    if (same === undefined) clusters.push(response)
+    else same.endpoints.push(...response.endpoints)
+  }
+  return clusters.sort((left, right) => right.endpoints.length - left.endpoints.length)
 }
 
 /** Such as `a:2379, b:2379 belong to cluster 7; c:2379 belongs to cluster 9`. */
 export function describeClusters(clusters: readonly ClusterEndpoints[]): string {
   return clusters
-    .map(
-      ({ clusterId, endpoints }) =>
-        `${endpoints.join(', ')} belong${endpoints.length > 1 ? '' : 's'} to cluster ${clusterId}`,
-    )
+    .map(({ clusterId, endpoints }, index) => {
+      const isCopy = clusters.findIndex((other) => other.clusterId === clusterId) < index
+      return `${endpoints.join(', ')} belong${endpoints.length > 1 ? '' : 's'} to ${isCopy ? 'a copy of ' : ''}cluster ${clusterId}`
+    })
     .join('; ')
 }

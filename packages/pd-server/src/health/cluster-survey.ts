@@ -66,6 +66,11 @@ export class ClusterSurvey {
     return this.nodes.length <= 1 && countMachines(this.stores) <= 1 && countLocations(metas, this.pd.placement) <= 1
   }
 
+  /** False just after a store has joined, because PD needs a moment to give it replicas. */
+  get isSettled(): boolean {
+    return this.nowMs - this.pd.health.lastJoinMs >= lastingMs
+  }
+
   /** Spares a healthy cluster the scan of all regions, which each `/ready` probe would otherwise cause. */
   get hasOnlyHealthyReplicas(): boolean {
     const { pd, up, down, lagging } = this
@@ -170,9 +175,13 @@ function groupByNode(stores: readonly StoreRecord[]): StoreId[][] {
 
 /** The fewest machines that these stores can be on, whatever their labels say: each has its own address and PD member. */
 export function countMachines(stores: readonly StoreRecord[]): number {
-  const hosts = stores.flatMap(({ meta }) => /^(.+):[1-9]\d*$/.exec(meta.address)?.[1] ?? [])
   const memberIds = stores.flatMap(({ stats }) => stats?.pdMemberId ?? [])
-  return Math.max(new Set(hosts).size, new Set(memberIds).size)
+  return Math.max(countHosts(stores), new Set(memberIds).size)
+}
+
+/** The number of different hosts in the stores' addresses. */
+export function countHosts(stores: readonly StoreRecord[]): number {
+  return new Set(stores.flatMap(({ meta }) => /^(.+):[1-9]\d*$/.exec(meta.address)?.[1] ?? [])).size
 }
 
 /** A store probes twice per heartbeat interval. This allows for the timeouts of one round. */

@@ -66,7 +66,7 @@ function blockedGc(survey: ClusterSurvey): Diagnosis[] {
         'Make that client take new snapshots. GC goes on once the old one has been unused for gc.snapshot-idle-timeout, or has reached gc.snapshot-max-age. Lower either to go on sooner.'
       return [{ type: 'gc-blocked', storeIds, message, advice }]
     }
-    const message = `${blockedBy} a long transaction, a reader, a failure or gc.enable = false, which the log of store ${storeIds[0]} names.`
+    const message = `${blockedBy} a long transaction, a reader, a failure or gc.enable = false, which the log of store ${block.storeId} names, or by a long gc.run-interval.`
     const advice = 'List the oldest locks, and end their transactions.'
     return [{ type: 'gc-blocked', storeIds, message, advice, action: listLocks }]
   }

@@ -25,12 +25,16 @@ const maxBusyMs = 60_000
 /** Only the GC leader reports blocked GC. When another store takes that role, it needs a minute to start its first run. */
 const gcHandoverMs = 120_000
 
+export const outageWindowMs = 600_000
+
 type Symptom = keyof typeof symptoms
 
 interface StoreHistory {
   /** The first heartbeat after the store's latest restart or silence. */
   readonly upSinceMs: number
   readonly lastSeenMs: number
+  /** When its heartbeats have resumed after a silence without a restart, within `outageWindowMs`. */
+  readonly resumedAtMs: readonly number[]
   readonly symptomSinceMs: ReadonlyMap<string, number>
   /** The time that the store has been busy, less the time that it has not, from 0 to `maxBusyMs`. */
   readonly busyMs: number
@@ -50,7 +54,10 @@ export class HealthHistory {
   /** @param before the store's record without this heartbeat */
   onStoreHeartbeat(before: StoreRecord, stats: StoreStats, unixMs: number, nowMs: number): void {
     const known = this.#stores.get(stats.storeId)
-    const hasStayedUp = isStoreReachable(before, nowMs) && before.stats?.startTimestamp === stats.startTimestamp
+    const isSameRun = before.stats?.startTimestamp === stats.startTimestamp
+    const hasStayedUp = isSameRun && isStoreReachable(before, nowMs)
+    const resumedAtMs = this.#outages(stats.storeId, nowMs)
+    if (isSameRun && !hasStayedUp) resumedAtMs.push(nowMs)
     const continued = hasStayedUp ? known : undefined
     const present = Object.entries(symptoms).filter(([, isPresent]) => isPresent(stats, unixMs))
     const elapsedMs = nowMs - (continued?.lastSeenMs ?? nowMs)
@@ -61,6 +68,7 @@ export class HealthHistory {
     this.#stores.set(stats.storeId, {
       upSinceMs: continued?.upSinceMs ?? nowMs,
       lastSeenMs: nowMs,
+      resumedAtMs,
       busyMs: Math.min(Math.max(0, busyMs), maxBusyMs),
       symptomSinceMs: new Map(present.map(([name]) => [name, continued?.symptomSinceMs.get(name) ?? nowMs])),
     })
@@ -78,6 +86,15 @@ export class HealthHistory {
 
   onRegionRemoved(id: RegionId): void {
     this.#laggingSinceMs.delete(id)
+  }
+
+  /** How often the store has been disconnected within `outageWindowMs`, without a restart. */
+  outageCount(id: StoreId, nowMs: number): number {
+    return this.#outages(id, nowMs).length
+  }
+
+  #outages(id: StoreId, nowMs: number): number[] {
+    return (this.#stores.get(id)?.resumedAtMs ?? []).filter((atMs) => nowMs - atMs < outageWindowMs)
   }
 
   /** The latest report of blocked GC, unless it is out of date. */

@@ -2,7 +2,16 @@ import type { StoreId, StoreStats } from '@stratakv/core'
 import { formsQuorum } from '@stratakv/core/internal'
 import type { StoreRecord } from '../stores.ts'
 import { maxQuietOffsetMs } from '../tso-clock.ts'
-import { type ClusterSurvey, formatSeconds, hasProbedSince, idsOf, lastingMs, pluralize } from './cluster-survey.ts'
+import {
+  type ClusterSurvey,
+  countHosts,
+  formatSeconds,
+  hasProbedSince,
+  idsOf,
+  lastingMs,
+  pluralize,
+} from './cluster-survey.ts'
+import { outageWindowMs } from './health-history.ts'
 import type { Diagnosis } from './problem.ts'
 
 /** Flow control often throttles a burst of writes for some seconds. */
@@ -10,6 +19,7 @@ const maxThrottledMs = 60_000
 
 /** Within an hour. An operator may well restart a node several times, but it should never crash. */
 const tolerated = { crashCount: 2, restartCount: 9 }
+const toleratedOutageCount = 2
 /** A node that has been up for this long counts as repaired. */
 const stableUptimeMs = 600_000
 
@@ -87,12 +97,14 @@ export function checkNodes(survey: ClusterSurvey): Diagnosis[] {
     ...noStore(survey),
     ...survey.down.map((store) => downStore(survey, store)),
     ...survey.stores.flatMap((store) => restartingStore(survey, store)),
+    ...survey.up.flatMap((store) => flappingStore(survey, store)),
     ...unreachableStores(survey),
     ...lossyLinks(survey),
     ...survey.up.flatMap((store) => faultyDisk(survey, store)),
     ...reported,
     ...faultyMembers(survey),
     ...twoMembers(survey),
+    ...colocatedMembers(survey),
     ...mixedVersions(survey),
     ...clockOffset(survey),
   ]
@@ -190,6 +202,15 @@ function restartingStore(survey: ClusterSurvey, { meta, stats }: StoreRecord): D
   return [{ type: 'store-restarting', storeIds: [meta.id], message, advice }]
 }
 
+function flappingStore(survey: ClusterSurvey, { meta: { id } }: StoreRecord): Diagnosis[] {
+  const count = survey.pd.health.outageCount(id, survey.nowMs)
+  if (count <= toleratedOutageCount) return []
+  const message = `Within ${formatSeconds(outageWindowMs)}, ${survey.describe([id])} has been disconnected ${count} times without a restart.`
+  const advice =
+    'Look for what pauses its process or machine, such as swapping or a snapshot, and check its network to PD.'
+  return [{ type: 'store-unreachable', storeIds: [id], message, advice }]
+}
+
 function unreachableStores(survey: ClusterSurvey): Diagnosis[] {
   return idsOf(survey.up).flatMap((id): Diagnosis[] => {
     const upSinceMs = survey.pd.health.upSinceMs(id)
@@ -247,7 +268,7 @@ function faultyMembers({ pd }: ClusterSurvey): Diagnosis[] {
   })
 }
 
-/** One member is a valid setup. A learner is about to become the third voter. */
+/** A learner is about to become the third voter. */
 function twoMembers(survey: ClusterSurvey): Diagnosis[] {
   const members = survey.pd.memberHealth()
   if (members.length !== 2 || members.some(({ isVoter }) => !isVoter)) return []
@@ -265,6 +286,27 @@ function twoMembers(survey: ClusterSurvey): Diagnosis[] {
   const advice =
     'Restart that node with an empty pd/ directory, keeping the rest of its data, or start a third member with --join.'
   return [{ ...problem, storeIds, message: `${message} ${removed}`, advice }]
+}
+
+/**
+ * Finds a node with so many of PD's members that the others are no quorum. A member's node is known only if it runs with a
+ * store. One member is a valid setup for stores that share a host name, as in a test.
+ */
+function colocatedMembers(survey: ClusterSurvey): Diagnosis[] {
+  const { pd, nodes, stores } = survey
+  const voterIds = pd.memberHealth().flatMap(({ id, isVoter }) => (isVoter ? id : []))
+  if (voterIds.length === 0) voterIds.push(Number(pd.memberId))
+  if (survey.isSingleMachine || voterIds.length === 2 || !survey.isSettled) return []
+  if (voterIds.length === 1 && countHosts(stores) < 2) return []
+
+  const countOn = (node: readonly StoreId[]) =>
+    voterIds.filter((memberId) => node.some((id) => pd.storeRecord(id)?.stats?.pdMemberId === memberId)).length
+  const node = nodes.find((each) => 2 * countOn(each) >= voterIds.length)
+  if (node === undefined) return []
+  const message = `PD does not survive the loss of one node: that of ${survey.describe(node)} runs ${countOn(node)} of its ${pluralize(voterIds.length, 'member')}.`
+  const advice =
+    'Run three members on three machines: start nodes with --join instead of --pd-endpoints. If two machines have the same host label, correct it.'
+  return [{ type: 'single-point-of-failure', message, advice }]
 }
 
 function mixedVersions({ up }: ClusterSurvey): Diagnosis[] {

@@ -59,7 +59,7 @@ export function checkProgress(survey: ClusterSurvey): Diagnosis[] {
     const count = isStalled(survey, task) ? countWork(survey) : 0
     if (count === 0) return []
     const message = `${describe(count)}, and there has been no progress for ${formatSeconds(survey.pd.progress.stalledMs(task))}.`
-    const advice = `No setting explains it. \`stratakv pd status\` shows what the schedulers wait for, and the logs of the stores show snapshots that fail.`
+    const advice = `No setting of PD explains it. \`stratakv pd status\` shows what the schedulers wait for. If that is snapshots, check server.snap-max-write-bytes-per-sec and the logs of the stores.`
     return [{ type, message, ...(explainDelay(survey, task) ?? { advice }) }]
   })
 }

@@ -1,8 +1,8 @@
-import { emptyBytes, type Region, type StoreId } from '@stratakv/core'
+import { emptyBytes, type Region, type StoreId, type StoreMeta } from '@stratakv/core'
 import { formsQuorum } from '@stratakv/core/internal'
 import type { PlacementRule, RegionState } from '@stratakv/pd-scheduler'
-import { countLocations } from '@stratakv/pd-scheduler/internal'
-import { type ClusterSurvey, countMachines, idsOf, lastingMs, pluralize } from './cluster-survey.ts'
+import { countLocations, matchesLabelConstraints } from '@stratakv/pd-scheduler/internal'
+import { type ClusterSurvey, countMachines, idsOf, pluralize } from './cluster-survey.ts'
 import { isFull } from './node-checks.ts'
 import type { Diagnosis } from './problem.ts'
 import { isStalled } from './progress-checks.ts'
@@ -16,7 +16,12 @@ const minSafeVoterCount = 3
 /** Finds regions without a quorum or with too few healthy replicas, and the stores that hold their replicas back. */
 export function checkRegions(survey: ClusterSurvey): Diagnosis[] {
   const { pd, nowMs } = survey
-  const ofStores = [...laggingStores(survey), ...blockedRemovals(survey), ...singlePointsOfFailure(survey)]
+  const ofStores = [
+    ...unusedStores(survey),
+    ...laggingStores(survey),
+    ...blockedRemovals(survey),
+    ...singlePointsOfFailure(survey),
+  ]
   if (survey.hasOnlyHealthyReplicas) return ofStores
 
   // A region without a quorum sends no heartbeats, so its last one still lists all its peers as healthy. If it has sent
@@ -102,7 +107,7 @@ function laggingStores(survey: ClusterSurvey): Diagnosis[] {
 
 function underReplicated(survey: ClusterSurvey, regions: readonly Region[]): Diagnosis[] {
   const { pd, lagging } = survey
-  const expectsAll = expectsReplicas(survey)
+  const expectsAll = survey.isSettled && !survey.isSingleMachine
   const faultyStores = new Set<StoreId>()
   const short = new Set<Region>()
 
@@ -132,11 +137,6 @@ function underReplicated(survey: ClusterSurvey, regions: readonly Region[]): Dia
   return [{ ...problem, advice, action: { kind: 'wait' } }]
 }
 
-/** PD needs a moment to give replicas to stores that have just joined. */
-function expectsReplicas({ pd, nowMs, isSingleMachine }: ClusterSurvey): boolean {
-  return !isSingleMachine && nowMs - pd.health.lastJoinMs >= lastingMs
-}
-
 type Advice = Pick<Diagnosis, 'advice' | 'action'>
 
 /** For replicas that some store could take. */
@@ -150,6 +150,11 @@ function adviceForRepair(survey: ClusterSurvey): Advice {
 /** Why no store can take a replica that one of the regions lacks; `undefined` if each has somewhere to go. */
 function explainUnplaceable(survey: ClusterSurvey, regions: Iterable<Region>): Advice | undefined {
   for (const region of regions) {
+    const peerCount = survey.pd.rules.index.peerCount(region)
+    if (peerCount > survey.stores.length && survey.pd.rules.index.forRegion(region)!.length > 1) {
+      const advice = `The placement rules ask for ${peerCount} replicas of region ${region.id}, on ${pluralize(survey.stores.length, 'store')}. Add a store, or change the rules.`
+      return { advice, action: { kind: 'add-store' } }
+    }
     const rule = survey.pd.rules.index.forRegion(region)?.find((each) => {
       const holders = survey.holders(region, each)
       return countLocations(holders, each) < each.count && !survey.hasTarget(region, each, holders)
@@ -180,7 +185,7 @@ function explainSharedLocation(survey: ClusterSurvey, rule: PlacementRule): Advi
 function singlePointsOfFailure(survey: ClusterSurvey): Diagnosis[] {
   const { pd, nodes, stores } = survey
   const voterCount = pd.rules.index.peerCount({ startKey: emptyBytes, endKey: emptyBytes }, 'voter')
-  if (survey.isSingleMachine || (voterCount >= minSafeVoterCount && !expectsReplicas(survey))) return []
+  if (survey.isSingleMachine || (voterCount >= minSafeVoterCount && !survey.isSettled)) return []
   if (survey.hasOnlyHealthyReplicas && nodes.length === stores.length && voterCount >= minSafeVoterCount) return []
 
   const nodeOf = new Map(nodes.flatMap((node) => node.map((id) => [id, node])))
@@ -233,6 +238,22 @@ function explainFragile(survey: ClusterSurvey, region: Region): Advice {
   return {
     advice: `Stores with the same host label count as one machine, and the placement rules allow several replicas there. If the label is wrong, correct server.labels. Otherwise add "host" to replication.location-labels, and make it the isolation-level.`,
   }
+}
+
+/** Finds stores to which balancing can never move a replica. */
+function unusedStores(survey: ClusterSurvey): Diagnosis[] {
+  const { index } = survey.pd.rules
+  const starts = [emptyBytes, ...index.boundaries({ startKey: emptyBytes, endKey: emptyBytes })]
+  const rules = starts.flatMap(
+    (startKey, at) => index.forRegion({ startKey, endKey: starts[at + 1] ?? emptyBytes }) ?? [],
+  )
+  const matchesRule = ({ labels }: StoreMeta) => rules.some((rule) => matchesLabelConstraints(rule, labels))
+  const storeIds = idsOf(survey.up.filter(({ meta }) => meta.state === 'up' && !matchesRule(meta)))
+  if (storeIds.length === 0 || !survey.isSettled) return []
+  const message = `No placement rule allows a replica on ${survey.describe(storeIds)}.`
+  const advice =
+    'Correct its labels or the rules, or remove it. A store with the label "engine", "exclusive" or one that starts with "$" matches only rules that name that label.'
+  return [{ type: 'balancing-stalled', storeIds, message, advice }]
 }
 
 function blockedRemovals(survey: ClusterSurvey): Diagnosis[] {
