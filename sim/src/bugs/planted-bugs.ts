@@ -459,8 +459,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'kv-job-id-loses-job',
     summary: 'a job that is enqueued under the ID of a running job is dropped as its duplicate',
     file: 'kv/src/job-ids.ts',
-    find: 'tx.in(tables.holders).delete([id])',
-    replacement: `tx.in(tables.holders).delete([id])
+    find: 'if (holder?.sequence !== sequence) return',
+    replacement: `if (holder?.sequence !== sequence) return
       for (const { key, value } of (await this.#read(tx, id, maxDeleteCount)).pending) tables.deleteWaiting(tx, value, key)`,
     seedOptions: { kv: true },
   },
