@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module'
 import { isMainThread } from 'node:worker_threads'
 import type { Store } from '@harperfast/rocksdb-js'
+import { ClosedError } from '@stratakv/core'
 import '../addon-files.cjs'
 import { binaryPackage } from './binary-support.ts'
 import { RocksdbUnavailableError } from './rocksdb-errors.ts'
@@ -57,6 +58,7 @@ export interface LoadedBinding {
 }
 
 let closesOnExit = false
+let denoBinding: Binding | undefined
 
 /**
  * Loads the addon on first use, so that this package can be imported on platforms without a binary.
@@ -75,8 +77,39 @@ export function loadBinding(): LoadedBinding {
     // RocksDB's threads must end before the process destroys its static objects.
     if (isMainThread && !closesOnExit) process.prependListener('exit', () => native.shutdownOnExit())
     closesOnExit = true
-    return { native, path }
+    if (process.versions.deno !== undefined) denoBinding ??= disabledOnUnload(native)
+    return { native: denoBinding ?? native, path }
   } catch (cause) {
     throw new RocksdbUnavailableError(cause)
   }
+}
+
+/**
+ * Returns a binding whose classes and their instances throw after Deno's `unload` event. `deno test` then frees the native
+ * objects, but runs the event loop once more, so work that a test has not awaited would use freed memory.
+ * Source: https://github.com/denoland/deno/pull/36556
+ */
+function disabledOnUnload(native: Binding): Binding {
+  const events = globalThis as unknown as EventTarget
+  const closed = new ClosedError('RocksDB')
+  function fail(): never {
+    throw closed
+  }
+  // This error must not fail the tests if it reaches a timer or a background task, which end with them anyway.
+  const ignoreClosed = (event: Event & { error?: unknown; reason?: unknown }) => {
+    if ((event.error ?? event.reason) === closed) event.preventDefault()
+  }
+  for (const type of ['error', 'unhandledrejection']) events.addEventListener(type, ignoreClosed)
+
+  const binding: Binding = Object.create(native)
+  for (const name of ['Database', 'Transaction', 'Iterator'] as const) {
+    // The members of the native classes cannot be redefined, and other packages may use them.
+    const subclass = class extends (native[name] as new () => object) {}
+    Object.defineProperty(binding, name, { value: subclass })
+    events.addEventListener('unload', () => {
+      Object.setPrototypeOf(subclass, fail)
+      Object.setPrototypeOf(subclass.prototype, new Proxy({}, { get: fail }))
+    })
+  }
+  return binding
 }
