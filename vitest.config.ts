@@ -46,7 +46,9 @@ export default defineConfig(({ mode }) => ({
   test: {
     include: ['**/*.test.ts'],
     exclude: ['**/node_modules/**', '**/dist/**', '**/target/**'],
-    setupFiles: [fileURLToPath(new URL('test/fixed-seed.ts', import.meta.url))],
+    setupFiles: ['fixed-seed.ts', ...(process.env.STRATA_WARNINGS_FILE ? ['collect-garbage.ts'] : [])].map((name) =>
+      fileURLToPath(new URL(`test/${name}`, import.meta.url)),
+    ),
     tags: [
       ...tags,
       { name: 'rocksdb', description: 'is skipped where RocksDB does not load', ...(!hasRocksdb && { skip: true }) },

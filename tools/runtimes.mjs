@@ -18,6 +18,7 @@ const programs = {
   node20: { version: '20.20.2', conda: 'nodejs', path: 'bin/node' },
   node22: { version: '22.22.3', conda: 'nodejs', path: 'bin/node' },
   node24: { version: '24.16.0', conda: 'nodejs', path: 'bin/node' },
+  node26: { version: '26.10.0', conda: 'nodejs', path: 'bin/node' },
   'node-windows': { version: '22.22.2', conda: 'nodejs', target: 'win-64', path: 'node.exe' },
   // An unofficial build, because Debian and conda-forge have none for musl. It needs musl 1.2.4 or newer.
   'node-musl': {

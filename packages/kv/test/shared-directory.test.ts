@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { once } from 'node:events'
+import { on, once } from 'node:events'
 import {
   chmodSync,
   chownSync,
@@ -160,6 +160,8 @@ describe('with other threads and processes', { tags: 'long' }, () => {
       else await (await open(other)).close()
       const owner = await Opener.open(directory)
       await owner.run(({ db }) => db.set(['old'], 1))
+      // The owner is expected to warn that its node has failed.
+      await owner.run(() => void process.on('warning', () => {}))
       owner.child.kill('SIGSTOP')
       renameSync(directory, moved)
       renameSync(other, directory)
@@ -188,9 +190,10 @@ describe('with other threads and processes', { tags: 'long' }, () => {
   it('stops an owner whose directory is deleted, and creates a new database at its path', async () => {
     const directory = join(temporaryDirectory(), 'data')
     await using old = await open(directory)
-    const warned = once(process, 'warning')
+    const warnings = on(process, 'warning')
+    onTestFinished(() => void warnings.return?.())
     rmSync(directory, { recursive: true })
-    await warned
+    await warnings.next()
     await expect(old.set(['a'], 1)).rejects.toMatchObject({ code: 'SERVER_DATA_DIRECTORY_MISSING' })
     await using db = await open(directory)
     expect(await db.increment(['a'])).toBe(1)
