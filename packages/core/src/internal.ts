@@ -34,6 +34,7 @@ export {
   raftLogWriteOptionsCheck,
 } from './raft-log-engine.ts'
 export { formatEpoch, formsQuorum, regionCheck } from './region.ts'
+export { releaseAll } from './release-all.ts'
 export type { ReplicaReadGuard } from './replica-read.ts'
 export { exceededLimit, limitReporter, overLimit } from './request-limit.ts'
 export { awaitPromise } from './steps.ts'

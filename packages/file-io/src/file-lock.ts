@@ -8,13 +8,6 @@ import { loadTryLock } from './lock-addon.ts'
 
 // Uses raw file descriptors instead of FileHandles, because Node closes a FileHandle when it is garbage collected,
 // which would release the lock.
-const fdOps = {
-  open: promisify(open),
-  close: promisify(close),
-  stat: promisify(fstat),
-  truncate: promisify(ftruncate),
-  write: promisify(write),
-}
 
 /**
  * Takes an exclusive lock on the file at `path`. The lock belongs to the open file description, so it also excludes
@@ -25,19 +18,19 @@ const fdOps = {
  */
 export async function lockFile(path: string): Promise<Required<FileLock>> {
   const tryLock = loadTryLock(path)
-  const fd = await fdOps.open(path, constants.O_RDWR | constants.O_CREAT)
+  const fd = await promisify(open)(path, constants.O_RDWR | constants.O_CREAT)
   const absolutePath = resolve(path)
   let inode: bigint
   try {
     if (!tryLock(fd, 'exclusive')) throw new FileLockedError(path, await readHolder(path))
-    inode = (await fdOps.stat(fd, { bigint: true })).ino
-    await fdOps.truncate(fd, 0)
+    inode = (await promisify(fstat)(fd, { bigint: true })).ino
+    await promisify(ftruncate)(fd, 0)
     // A full disk must not keep out those who only read, or who would free space.
-    await fdOps.write(fd, `process ${process.pid}\n`, 0).catch((error) => {
+    await promisify(write)(fd, `process ${process.pid}\n`, 0).catch((error) => {
       if (getErrno(error) !== 'ENOSPC') throw error
     })
   } catch (error) {
-    await fdOps.close(fd)
+    await promisify(close)(fd)
     throw error
   }
   let releasing: Promise<void> | undefined
@@ -55,18 +48,18 @@ export async function lockFile(path: string): Promise<Required<FileLock>> {
     },
     // Clear the process id while the lock is still held. After the release, the file could already contain the next
     // holder's id.
-    release: () => (releasing ??= fdOps.truncate(fd, 0).finally(() => fdOps.close(fd))),
+    release: () => (releasing ??= promisify(ftruncate)(fd, 0).finally(() => promisify(close)(fd))),
   }
 }
 
 /** Keeps {@link lockFile} out until it is released, without writing to the file. @throws FileLockedError, FileIoError */
 export async function lockFileShared(path: string): Promise<FileLock> {
   const tryLock = loadTryLock(path)
-  const fd = await fdOps
-    .open(path, constants.O_RDONLY)
-    .catch((error) => Promise.reject(toFileError(error, path, 'lock')))
+  const fd = await promisify(open)(path, constants.O_RDONLY).catch((error) =>
+    Promise.reject(toFileError(error, path, 'lock')),
+  )
   let releasing: Promise<void> | undefined
-  const release = () => (releasing ??= fdOps.close(fd))
+  const release = () => (releasing ??= promisify(close)(fd))
   try {
     if (tryLock(fd, 'shared')) return { release }
     throw new FileLockedError(path, await readHolder(path))

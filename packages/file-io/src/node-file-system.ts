@@ -67,12 +67,15 @@ class NodeFileSystem implements FileSystem {
       if (mode !== 'read') await this.#verifyLocks(path)
       const permissions = openFlags[mode] & constants.O_CREAT ? (await maskFor(path)) & 0o666 : undefined
       const handle = await openHandle(path, openFlags[mode], permissions)
-      // Linux can open a directory for reading, and Windows also for writing; only the I/O would fail.
-      if ((mode === 'read' || process.platform === 'win32') && (await handle.stat()).isDirectory()) {
+      try {
+        // Linux can open a directory for reading, and Windows also for writing; only the I/O would fail.
+        if ((mode === 'read' || process.platform === 'win32') && (await handle.stat()).isDirectory())
+          throw new FileIoError(path, 'open', 'EISDIR')
+        return new NodeFile(path, handle, mode !== 'read')
+      } catch (error) {
         await handle.close()
-        throw new FileIoError(path, 'open', 'EISDIR')
+        throw error
       }
-      return new NodeFile(path, handle, mode !== 'read')
     })
   }
 

@@ -1,6 +1,6 @@
 import type { FileHandle } from 'node:fs/promises'
 import { ClosedError, type File, FileIoError } from '@stratakv/core'
-import { checkArgument, checkBytes, is } from '@stratakv/core/internal'
+import { checkArgument, checkBytes, is, releaseAll } from '@stratakv/core/internal'
 import { toFileError } from './errno.ts'
 import { ResizeLock } from './resize-lock.ts'
 import { defaultWriteSyscalls, type WriteSyscalls, writeFully } from './write-fully.ts'
@@ -132,8 +132,7 @@ export class NodeFile implements File {
       })
     }
     try {
-      await (await this.#dsyncHandle)?.close()
-      await this.#handle.close()
+      await releaseAll([await this.#dsyncHandle, this.#handle])
     } catch (error) {
       throw toFileError(error, this.path, 'close')
     }

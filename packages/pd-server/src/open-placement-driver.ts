@@ -1,3 +1,4 @@
+import { releaseAll } from '@stratakv/core/internal'
 import { resolvePdConfig } from '@stratakv/pd-scheduler/internal'
 import { createClusterId, createMemberId } from './cluster.ts'
 import { createDurableDirectory } from './durable-directory.ts'
@@ -33,6 +34,7 @@ export async function openPlacementDriver(
   const lock = await fs.lock(`${directory}/LOCK`)
 
   let metadata: MetadataStore | undefined
+  const releaseStorage = () => releaseAll([metadata, lock])
   try {
     metadata = await MetadataStore.open(fs, { directory, rewriteAfterBytes, onPoisoned: deps.onStorageFailed })
     if (metadata.get(groupKeys.applyState) !== undefined)
@@ -51,18 +53,12 @@ export async function openPlacementDriver(
       ])
     }
 
-    const store = metadata
-    const releaseStorage = async () => {
-      await store.close()
-      await lock.release()
-    }
-    const driver = new EmbeddedPlacementDriver(deps, options, withValidation(store), { releaseStorage })
+    const driver = new EmbeddedPlacementDriver(deps, options, withValidation(metadata), { releaseStorage })
     if (!options.ignoresWallClock) await driver.gc.startPendingTtls()
     await driver.timestamps(1)
     return driver
   } catch (error) {
-    await metadata?.close()
-    await lock.release()
+    await releaseStorage()
     throw error
   }
 }

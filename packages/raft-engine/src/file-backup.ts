@@ -1,5 +1,5 @@
 import { type FileSystem, MiB } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, releaseAll } from '@stratakv/core/internal'
 
 /**
  * Replaces `target` with the bytes `[start, end)` of `path`, and syncs it. Its name is not durable until the directory is
@@ -22,12 +22,11 @@ export async function copyFileRange(
         await output.writeAt([chunk.subarray(0, await source.readAt(chunk, at))], at - start)
       }
       await output.sync('all')
-    } catch (error) {
       await output.close()
-      await fs.remove(target)
+    } catch (error) {
+      await releaseAll([output, () => fs.remove(target)])
       throw error
     }
-    await output.close()
   } finally {
     await source.close()
   }

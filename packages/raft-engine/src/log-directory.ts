@@ -1,5 +1,5 @@
 import { type FileLock, type FileSystem, RaftLogCorruptionError } from '@stratakv/core'
-import { parentDirectory } from '@stratakv/core/internal'
+import { parentDirectory, releaseAll } from '@stratakv/core/internal'
 import { type LogQueue, parseFileName } from './format/file-name.ts'
 import type { LogTruncation } from './listener.ts'
 import type { RecoveryMode, SanitizedOptions } from './options.ts'
@@ -32,7 +32,7 @@ export async function lockDirectories(fileSystem: FileSystem, options: Sanitized
     }
     return locks
   } catch (error) {
-    for (const lock of locks) await lock.release()
+    await releaseAll(locks)
     throw error
   }
 }

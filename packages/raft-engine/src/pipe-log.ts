@@ -1,5 +1,5 @@
 import { type Checksum, type Clock, emptyBytes, type File, type FileSystem, MiB, NoSpaceError } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, releaseAll } from '@stratakv/core/internal'
 import { decodeFileHeader, encodeFileHeader, type FileHeader } from './format/file-header.ts'
 import { type LogQueue, logFileName } from './format/file-name.ts'
 import { SyncMarkers, syncMarkerBytes } from './format/sync-marker.ts'
@@ -59,11 +59,11 @@ export class PipeLog {
     this.#files = [...files]
     this.#markers = new SyncMarkers(deps.checksum)
     this.#allocatedBytes = files.at(-1)?.endOffset ?? 0
-    for (const { seq } of files) this.#notify((listener) => listener.onFileOpened?.(queue, seq))
   }
 
-  /** Creates the first file if there is none. */
+  /** Reports the existing files to the listeners, or creates the first file if there is none. */
   async start(): Promise<void> {
+    for (const { seq } of this.#files) this.#notify((listener) => listener.onFileOpened?.(this.queue, seq))
     if (this.#files.length === 0) await this.#open(1)
     this.#deps.metrics.setFileCount(this.queue, this.#files.length)
   }
@@ -244,7 +244,7 @@ export class PipeLog {
         this.#unsyncedBytes = 0
       }
     } finally {
-      for (const { handle } of this.#files) await handle.close()
+      await releaseAll(this.#files.map(({ handle }) => handle))
     }
   }
 

@@ -27,6 +27,7 @@ import {
   raftLogCompactedError,
   raftLogUnavailableError,
   raftLogWriteOptionsCheck,
+  releaseAll,
 } from '@stratakv/core/internal'
 import { createChecksum, createCompressor, createKernels } from '@stratakv/wasm'
 import { BlockCache } from './block-cache.ts'
@@ -266,8 +267,7 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
       zeroCopy: sanitized.zeroCopy,
     })
   } catch (error) {
-    for (const pipe of pipes) await pipe.close().catch(() => {})
-    for (const lock of locks) await lock.release()
+    await releaseAll([...pipes, ...locks]).catch(() => {})
     throw error
   }
 }
@@ -457,14 +457,13 @@ class RaftEngineImpl implements RaftEngine {
     await writeQueue.waitForIdle()
     await purger.waitForIdle()
     try {
-      await append.close()
-      await rewrite.close()
+      await releaseAll([append, rewrite])
       if (poison.isSet) return
       await recycled?.close()
       await recordBounds()
     } finally {
       cache.clear()
-      for (const lock of locks) await lock.release()
+      await releaseAll(locks)
     }
   }
 

@@ -1,4 +1,5 @@
 import { type Checksum, type File, type FileSystem, NoSpaceError, RaftLogCorruptionError } from '@stratakv/core'
+import { releaseAll } from '@stratakv/core/internal'
 import { type BatchScan, scanBatches } from './batch-scan.ts'
 import { type DamagedTail, examineDamage } from './damaged-tail.ts'
 import { copyFileRange, unusedBackupPath } from './file-backup.ts'
@@ -75,10 +76,8 @@ export async function recoverQueue(
     }
     return recovered
   } catch (error) {
-    for (const { handle } of recovered) await handle.close()
-    for (const opened of await Promise.allSettled(prefetched)) {
-      if (opened.status === 'fulfilled') await opened.value.handle.close()
-    }
+    const unreplayed = await Promise.all(prefetched.map((opened) => opened.catch(() => undefined)))
+    await releaseAll([...recovered, ...unreplayed].map((file) => file?.handle))
     throw error
   }
 }

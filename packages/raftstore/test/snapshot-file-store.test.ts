@@ -2,6 +2,7 @@ import { type FileSystem, seededRandom } from '@stratakv/core'
 import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { newMessage } from '@stratakv/raft/internal'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
+import { sweepFaults } from '@stratakv/testkit/internal'
 import { createReferenceChecksum } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { DiskSpaceGuard } from '../src/disk-space-guard.ts'
@@ -84,4 +85,18 @@ describe('a completely received snapshot', () => {
     expect(await snapshotFiles.has(name)).toBe(false)
     expect(failures).toEqual([])
   })
+})
+
+it('leaks no file at any fault, and keeps no incomplete one', async () => {
+  const callCount = await sweepFaults(async (faults) => {
+    const disk = createMemoryDisk({ random: seededRandom(1) })
+    await disk.createDirectory('/snap')
+    try {
+      for await (const _ of (await spooled(faults.wrap(disk))).read(name, region));
+    } finally {
+      if (!faults.isLasting)
+        expect(await disk.list('/snap')).not.toContainEqual(expect.objectContaining({ name: '1.incoming' }))
+    }
+  })
+  expect(callCount).toBeGreaterThan(10)
 })

@@ -118,7 +118,7 @@ export async function openEngine(
     if (!settings.readOnly) removeUnfinishedBlobFiles(database)
     return new RocksdbEngine(database, syncMarker, database.checkCommitNumber(syncedNumber), settings, moveAway)
   } catch (cause) {
-    await syncMarker?.close()
+    await syncMarker?.close().catch(() => {})
     try {
       database?.close()
     } catch {
@@ -371,8 +371,11 @@ class RocksdbEngine implements KvEngine {
         // The last flush has failed, e.g. on a full disk. The next open recovers its data from the WAL.
       }
       await this.#lastCompaction
-      await this.#syncMarker?.close()
-      if ((await this.#moveAway()) && this.#database.isOpen) this.#database.abandon()
+      try {
+        await this.#syncMarker?.close()
+      } finally {
+        if ((await this.#moveAway()) && this.#database.isOpen) this.#database.abandon()
+      }
     }
   }
 

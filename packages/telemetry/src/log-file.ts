@@ -1,4 +1,4 @@
-import { close, closeSync, constants, fstatSync, mkdirSync, open, openSync } from 'node:fs'
+import { close, constants, fstatSync, mkdirSync, open, openSync } from 'node:fs'
 import { readdir, rename, rm } from 'node:fs/promises'
 import { basename, dirname, extname, join } from 'node:path'
 import { promisify } from 'node:util'
@@ -19,7 +19,6 @@ export class LogFileError extends StrataError {
 }
 
 const dayMs = 86_400_000
-const openAsync = promisify(open)
 
 /**
  * Writes to a file and rotates it by size, as TiKV does: `tikv.log` is renamed to `tikv-2026-11-25T22-28-14.123.log`
@@ -33,13 +32,15 @@ export function createRotatingOutput(
   deps: LogOutputDeps,
   options: LogFileOptions & { readonly configKey?: string },
 ): LogOutput & { close(): Promise<void> } {
-  let file: RotatingFile
+  let file: RotatingFile | undefined
+  let output: QueuedOutput
   try {
     file = new RotatingFile(deps.clock, options)
+    output = new QueuedOutput(deps, file)
   } catch (cause) {
+    if (file !== undefined) close(file.fd, () => {})
     throw new LogFileError(options.path, { cause }, options.configKey)
   }
-  const output = new QueuedOutput(deps, file)
   let closing: Promise<void> | undefined
   return {
     write: (line) => output.write(line),
@@ -63,11 +64,11 @@ class RotatingFile implements LogTarget {
     // The first call waits for the reader of a FIFO, without which the second would fail.
     const blocking = openSync(options.path, 'a')
     try {
+      this.#sizeBytes = fstatSync(blocking).size
       this.fd = openSync(options.path, constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK)
     } finally {
-      closeSync(blocking)
+      close(blocking, () => {})
     }
-    this.#sizeBytes = fstatSync(this.fd).size
   }
 
   async makeRoom(bytes: number): Promise<number> {
@@ -89,7 +90,7 @@ class RotatingFile implements LogTarget {
     this.#lastRotationMs = Math.max(this.#clock.unixMs(), this.#lastRotationMs + 1)
     await rename(path, backupPath(path, this.#lastRotationMs))
     const previous = this.fd
-    this.fd = await openAsync(path, 'a')
+    this.fd = await promisify(open)(path, 'a')
     close(previous, () => {})
 
     const directory = dirname(path)

@@ -1,5 +1,5 @@
 import { compareBytes, type FileSystem, type KeyRange, keyInRange, type Random } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, releaseAll } from '@stratakv/core/internal'
 import type { BackupChain } from './backup-chain.ts'
 import type { BackupFile, BackupStorage } from './backup-storage.ts'
 import { decodeValue, encodeValue, readChanges } from './change-log.ts'
@@ -73,7 +73,7 @@ export class BackupState implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const run of this.#runs.splice(0)) await run.close()
+    await releaseAll(this.#runs.splice(0))
   }
 
   async #sortChanges(): Promise<void> {
@@ -115,7 +115,7 @@ export class BackupState implements AsyncDisposable {
     for (let level = 0; this.#runs.at(-mergeWidth)?.level === level; level++) {
       const inputs = this.#runs.slice(-mergeWidth).map((each) => each.read())
       const merged = await this.#writeRun(mergeMutations(inputs), level + 1)
-      for (const input of this.#runs.splice(-mergeWidth, mergeWidth, merged)) await input.close()
+      await releaseAll(this.#runs.splice(-mergeWidth, mergeWidth, merged))
     }
   }
 

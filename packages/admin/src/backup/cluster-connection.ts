@@ -13,7 +13,7 @@ import {
   rpcStatus,
   type StoreMeta,
 } from '@stratakv/core'
-import { type Check, embeddedClock, is } from '@stratakv/core/internal'
+import { type Check, embeddedClock, is, releaseAll } from '@stratakv/core/internal'
 import { type GrpcRpcDeps, grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import type { Store } from '@stratakv/server'
@@ -107,10 +107,7 @@ export async function connectCluster(
   const connector = await openConnector(deps, access, mayWrite)
   const options = { requestSource: backupSource, raw: { maxBatchBytes: maxRawBatchBytes } }
   const clients = { v1: connector.createClient(options), v2: connector.createClient({ ...options, keyspace: '*' }) }
-  const close = async () => {
-    await Promise.all([clients.v1.close(), clients.v2.close()])
-    await connector.close()
-  }
+  const close = () => releaseAll([clients.v1, clients.v2, connector])
 
   try {
     const clusterId = await connector.placementDriver.clusterId()

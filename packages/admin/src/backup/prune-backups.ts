@@ -1,6 +1,6 @@
 import { lstat, rmdir } from 'node:fs/promises'
 import { FileLockedError, FileNotFoundError, physicalMs, type Timestamp } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, is, releaseAll } from '@stratakv/core/internal'
 import { systemDeps } from '../system-deps.ts'
 import { BackupError } from './backup-error.ts'
 import { openStorage } from './backup-location.ts'
@@ -206,7 +206,7 @@ async function deleteUnlessLocked(fs: BackupStorage, path: string): Promise<bool
     if (error instanceof FileLockedError) return false
     throw error
   } finally {
-    for (const lock of locks) await lock.release()
+    await releaseAll(locks)
   }
 
   for (const name of [logLockFileName, lockFileName])

@@ -10,6 +10,7 @@ import {
   StrataError,
   SyncedWritesLostError,
 } from '@stratakv/core'
+import { releaseAll } from '@stratakv/core/internal'
 import { type PlacementDriverRecords, readPlacementDriverRecords } from '@stratakv/pd-server'
 import { productVersion } from '@stratakv/server'
 import {
@@ -262,8 +263,7 @@ export class DirectoryInspection {
       )
       return {}
     } finally {
-      await engine?.close()
-      await rm(tempPath, { recursive: true })
+      await releaseAll([engine, () => rm(tempPath, { recursive: true })])
     }
   }
 

@@ -2,6 +2,7 @@ import { createClient, type TikvClient } from '@stratakv/client'
 import { PdHttpClient } from '@stratakv/client/pd-http'
 import { backupSource } from '@stratakv/cluster-records'
 import { type Clock, noTelemetry, type Rpc } from '@stratakv/core'
+import { releaseAll } from '@stratakv/core/internal'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import type { RemoteCluster } from '../backup/cluster-connection.ts'
@@ -32,10 +33,6 @@ export function connectAdmin({ endpoints, security }: RemoteCluster): AdminConne
     placementDriver,
     pdHttp,
     client,
-    async [Symbol.asyncDispose]() {
-      await client.close()
-      placementDriver.close()
-      await rpc.close()
-    },
+    [Symbol.asyncDispose]: () => releaseAll([client, placementDriver, rpc]),
   }
 }

@@ -5,12 +5,13 @@ import {
   type ApiVersionName,
   type ClusterId,
   composeTimestamp,
+  type FileLock,
   type FileSystem,
   physicalMs,
   type StoreId,
   type Timestamp,
 } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, is, releaseAll } from '@stratakv/core/internal'
 import { rebuildMetadata, type SurvivingMetadata } from '@stratakv/pd-server'
 import { markerFileName, normalizeDirectoryPath, placementDriverDirectory } from '@stratakv/server/internal'
 import { AdminError } from '../admin-error.ts'
@@ -147,7 +148,7 @@ export async function rebuildPd(directory: string, options: PdRebuildOptions): P
   }
 
   const hasPdDirectory = (await fs.stat(pdPath)) !== undefined
-  const locks = [await lockMachine(fs, path)]
+  const locks: FileLock[] = [await lockMachine(fs, path)]
   try {
     const surveys: Survey[] = [await surveyMachine(deps, path, options)]
     for (const source of new Set(options.from?.map(normalizeDirectoryPath))) {
@@ -168,8 +169,7 @@ export async function rebuildPd(directory: string, options: PdRebuildOptions): P
     if (!hasPdDirectory) {
       await fs.createDirectory(pdPath)
       for (const parent of [path, `${path}/..`]) await fs.syncDirectory(parent)
-      const lock = await fs.lock(`${pdPath}/LOCK`)
-      locks.push({ [Symbol.asyncDispose]: () => lock.release() })
+      locks.push(await fs.lock(`${pdPath}/LOCK`))
     }
 
     if (hasFiles) await copyFile(`${pdPath}/metadata.log`, `${pdPath}/metadata.log${backupSuffix}`)
@@ -179,7 +179,7 @@ export async function rebuildPd(directory: string, options: PdRebuildOptions): P
     await fs.syncDirectory(pdPath)
     return true
   } finally {
-    for (const lock of locks) await lock[Symbol.asyncDispose]()
+    await releaseAll(locks)
   }
 }
 

@@ -15,7 +15,7 @@ import {
   type Region,
   type Timestamp,
 } from '@stratakv/core'
-import { toHex } from '@stratakv/core/internal'
+import { releaseAll, toHex } from '@stratakv/core/internal'
 import { decodeKey, decodeLock, decodeWrite, encodeKey, keyOf, MvccCorruptionError, tsOf } from '@stratakv/mvcc'
 import { readSurvivingMetadata, type SurvivingMetadata } from '@stratakv/pd-server'
 import { dataMaxKey, dataMinKey, originKey, type StoreIdentity } from '@stratakv/raftstore'
@@ -62,11 +62,11 @@ export async function storeSuffixes(fs: FileSystem, directory: string): Promise<
 }
 
 /** Keeps every store, PD and supervisor out of a data directory. @throws DataDirectoryInUseError */
-export async function lockMachine(fs: FileSystem, directory: string): Promise<AsyncDisposable> {
+export async function lockMachine(fs: FileSystem, directory: string): Promise<FileLock & AsyncDisposable> {
   const stores = (await storeSuffixes(fs, directory)).map((suffix) => `${directory}${suffix}`)
   const pd = `${directory}/${placementDriverDirectory}`
   const locks = new Map<string, FileLock>()
-  const release = async () => void (await Promise.all([...locks.values()].map((lock) => lock.release())))
+  const release = () => releaseAll(locks.values())
   try {
     for (const [lockPath, ifExists] of [
       [`${directory}/LOCK`, `${directory}/STORES`],
@@ -79,7 +79,7 @@ export async function lockMachine(fs: FileSystem, directory: string): Promise<As
     await release()
     throw cause instanceof FileLockedError ? new DataDirectoryInUseError(directory, cause.holder, { cause }) : cause
   }
-  return { [Symbol.asyncDispose]: release }
+  return { release, [Symbol.asyncDispose]: release }
 }
 
 /** Reads all stores and the PD of a data directory. The caller must hold {@link lockMachine}. */

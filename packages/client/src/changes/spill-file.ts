@@ -83,7 +83,11 @@ export class SpillFile {
 
   /** Frees the disk space. */
   clear(): void {
-    if (this.#descriptor !== undefined) this.#node!.fs.closeSync(this.#descriptor)
+    try {
+      if (this.#descriptor !== undefined) this.#node!.fs.closeSync(this.#descriptor)
+    } catch {
+      // A failed close must not be repeated: it has freed the descriptor, which another file may get.
+    }
     this.#descriptor = undefined
     this.#sizeBytes = 0
     this.#blocks.length = 0
@@ -93,7 +97,9 @@ export class SpillFile {
     const { fs, os } = this.#node!
     const directory = fs.mkdtempSync(`${os.tmpdir()}/stratakv-changes-`)
     try {
-      return fs.openSync(`${directory}/spill`, 'wx+', 0o600)
+      // `clear` must find the descriptor even if the removal fails.
+      this.#descriptor = fs.openSync(`${directory}/spill`, 'wx+', 0o600)
+      return this.#descriptor
     } finally {
       fs.rmSync(directory, { recursive: true })
     }

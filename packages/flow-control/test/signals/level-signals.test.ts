@@ -6,6 +6,7 @@ import { KiB } from '@stratakv/core'
 import { levelSignals } from '@stratakv/flow-control/level'
 import { ClassicLevel } from 'classic-level'
 import { expect, it, onTestFinished } from 'vitest'
+import { canListOpenFiles, sweepNodeFsFaults } from '../../../../test/node-fs-faults.ts'
 
 async function createDatabase(): Promise<ClassicLevel<string, Buffer>> {
   const path = await mkdtemp(join(tmpdir(), 'level-signals-'))
@@ -53,4 +54,12 @@ it('reports an unreadable MANIFEST at the start, and keeps the last backlog late
 it('rejects a sublevel, which has no location', async () => {
   const db = await createDatabase()
   expect(() => levelSignals(db.sublevel('users') as never)).toThrow(/db\.location/)
+})
+
+it.runIf(canListOpenFiles)('leaks no file at any fault', async () => {
+  const db = await createDatabase()
+  await db.open()
+  await db.close()
+  const read = async (location: string) => levelSignals({ location, status: 'open' })
+  expect(await sweepNodeFsFaults(read, db.location)).toBeGreaterThan(3)
 })

@@ -1,4 +1,5 @@
 import type { FileLock, FileSystem, RaftLogEngine, Random } from '@stratakv/core'
+import { releaseAll } from '@stratakv/core/internal'
 import type { ConfState } from '@stratakv/raft'
 import { createClusterId, createMemberId } from '../cluster.ts'
 import { createDurableDirectory } from '../durable-directory.ts'
@@ -80,8 +81,7 @@ export async function openMemberDirectory(
     if (kind === 'standalone') values.required(metadataKeys.clusterId, values.decimal(metadataKeys.clusterId))
     return { store, lock, kind, id: values.required(metadataKeys.memberId, values.safeInteger(metadataKeys.memberId)) }
   } catch (error) {
-    await store?.close()
-    await lock.release()
+    await releaseAll([store, lock])
     throw error
   }
 }

@@ -13,7 +13,7 @@ import {
   type Timer,
   unary,
 } from '@stratakv/core'
-import { assert, checkArgument, queueMicrotask, toHex } from '@stratakv/core/internal'
+import { assert, checkArgument, queueMicrotask, releaseAll, toHex } from '@stratakv/core/internal'
 import { resolvePdConfig } from '@stratakv/pd-scheduler/internal'
 import { defaultVersion } from '../cluster-version.ts'
 import { decodeEntry, type EntryJson } from '../etcd-entry.ts'
@@ -235,8 +235,7 @@ export class PlacementDriverMember {
       member.#discovery.start()
       return member
     } catch (error) {
-      await memberDirectory.store.close()
-      await memberDirectory.lock.release()
+      await releaseAll([memberDirectory.store, memberDirectory.lock])
       throw error
     }
   }
@@ -382,8 +381,7 @@ export class PlacementDriverMember {
     assert(this.#leaderTerm === undefined, 'no leader term begins while a member closes')
 
     this.#stop()
-    await this.#directory.store.close()
-    await this.#directory.lock.release()
+    await releaseAll([this.#directory.store, this.#directory.lock])
   }
 
   #stop(): void {

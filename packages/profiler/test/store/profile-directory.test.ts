@@ -1,6 +1,7 @@
 import { createMemoryDisk } from '@stratakv/memory'
 import { decodeProfile, encodeProfile } from '@stratakv/profiler/stacks'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
+import { sweepFaults } from '@stratakv/testkit/internal'
 import { expect, it } from 'vitest'
 import { ProfileBuilder } from '../../src/stacks/profile-builder.ts'
 import { hourMs, mergeOldestHour } from '../../src/store/hourly-merge.ts'
@@ -9,13 +10,13 @@ import { ProfileDirectory } from '../../src/store/profile-directory.ts'
 const from = Date.UTC(2026, 11, 23, 3)
 const firstHour = { kind: 'cpu', from, to: from + hourMs } as const
 const sampleType = { type: 'cpu', unit: 'nanoseconds' }
+const limits = { recentRetentionMs: 2 * hourMs, mergedRetentionMs: hourMs, maxBytes: 1e6, minFreeBytes: 0 }
 const cpuOf = async (bytes: Uint8Array | undefined) => (await decodeProfile(bytes!)).sample[0]!.value[0]
 
 function service() {
   const clock = simulatedClock({ unixMs: from })
   const fileSystem = createMemoryDisk({ random: seededRandom(1) })
   const onErrorChange = (reason: string | undefined) => expect(reason).toBeUndefined()
-  const limits = { recentRetentionMs: 2 * hourMs, mergedRetentionMs: hourMs, maxBytes: 1e6, minFreeBytes: 0 }
   const open = () => ProfileDirectory.open({ fileSystem, clock, onErrorChange }, { directory: '/profiles', ...limits })
   async function record({ store }: ProfileDirectory, cpu: number) {
     const times = { unixMs: clock.unixMs(), durationMs: 60_000 }
@@ -81,4 +82,22 @@ it.each([{ knd: 'cpu' }, { kind: 'CPU' }, { from: '2020' }])('rejects the query 
   const profiles = await service().open()
   for (const method of ['list', 'covering', 'merged'] as const)
     await expect(profiles[method]({ ...firstHour, ...wrong } as never)).rejects.toThrow('query.')
+})
+
+it('leaks no file or lock at any fault', async () => {
+  const callCount = await sweepFaults(async (faults) => {
+    const { clock, fileSystem, record } = service()
+    await fileSystem.createDirectory('/profiles/process-1')
+    const deps = { fileSystem: faults.wrap(fileSystem), clock, onErrorChange() {} }
+    for (let count = 0; count < 2; count++) {
+      const directory = await ProfileDirectory.open(deps, { directory: '/profiles', ...limits })
+      try {
+        await record(directory, 1)
+        await directory.merged(firstHour)
+      } finally {
+        await directory.close()
+      }
+    }
+  })
+  expect(callCount).toBeGreaterThan(30)
 })

@@ -1,5 +1,5 @@
 import { FileExistsError, FileIoError, type FileLock, RaftLogCorruptionError } from '@stratakv/core'
-import { checkArgument, is, parentDirectory } from '@stratakv/core/internal'
+import { checkArgument, is, parentDirectory, releaseAll } from '@stratakv/core/internal'
 import { batchSignature } from '../format/batch-writer.ts'
 import { encodeFileHeader, type FormatVersion, formatVersionCheck } from '../format/file-header.ts'
 import { logFileName } from '../format/file-name.ts'
@@ -82,7 +82,7 @@ export async function convertLog(deps: LogToolDeps, options: ConvertOptions): Pr
     }
     return await convertLocked(context, options)
   } finally {
-    for (const lock of locks) await lock.release()
+    await releaseAll(locks)
   }
 }
 

@@ -1,5 +1,5 @@
 import type { FileLock, FileSystem, LogIndex } from '@stratakv/core'
-import { checkArgument, is, parentDirectory } from '@stratakv/core/internal'
+import { checkArgument, is, parentDirectory, releaseAll } from '@stratakv/core/internal'
 import { copyFileRange, unusedBackupPath } from '../file-backup.ts'
 import { encodeFileHeader } from '../format/file-header.ts'
 import { RaftEngineError } from '../raft-engine-error.ts'
@@ -80,7 +80,7 @@ export async function applyRepair(
       throw error
     }
   } finally {
-    for (const lock of locks) await lock.release()
+    await releaseAll(locks)
   }
 }
 

@@ -11,7 +11,7 @@ import {
   type RegionId,
   type Term,
 } from '@stratakv/core'
-import { parentDirectory } from '@stratakv/core/internal'
+import { parentDirectory, releaseAll } from '@stratakv/core/internal'
 import { decodeChunk, SnapshotChecker, type SnapshotChunk, snapshotCorruptionError } from './snapshot-format.ts'
 
 /** Identifies a Raft snapshot: its region, and the position of the last log entry that it covers. */
@@ -81,16 +81,15 @@ export class SnapshotFileStore {
 
       if (!checker.isComplete) throw snapshotCorruptionError('the stream ended before the end marker')
       await file.sync('all')
-    } catch (error) {
       await file.close()
-      await this.#fileSystem.remove(temporary).catch(() => {})
+      await this.#fileSystem.rename(temporary, this.#pathOf(key))
+    } catch (error) {
+      await releaseAll([file, () => this.#fileSystem.remove(temporary)]).catch(() => {})
       throw error
     } finally {
       this.#sizes.delete(temporary)
     }
 
-    await file.close()
-    await this.#fileSystem.rename(temporary, this.#pathOf(key))
     this.#sizes.set(this.#pathOf(key), offset)
     await this.#fileSystem.syncDirectory(this.#directory)
   }

@@ -190,6 +190,7 @@ async function withSocketPath<T>(directory: string, name: string, use: (path: st
     await symlink(directory, join(temporary, 'd'))
     return await use(join(temporary, 'd', name))
   } finally {
-    await rm(temporary, { recursive: true })
+    // An error must not replace the result, because the caller could then not close the socket.
+    await rm(temporary, { recursive: true }).catch(() => {})
   }
 }

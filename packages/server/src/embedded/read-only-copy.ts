@@ -14,6 +14,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { FileLockedError } from '@stratakv/core'
+import { releaseAll } from '@stratakv/core/internal'
 import { lockFileShared, toFileError } from '@stratakv/file-io/internal'
 import { lockFileName, ownEntries, socketFileName } from '../data-directory/data-directory.ts'
 import { DataDirectoryInUseError } from '../data-directory/errors.ts'
@@ -46,8 +47,7 @@ export async function createReadOnlyCopy(directory: string): Promise<ReadOnlyCop
   const removeOnExit = () => rmSync(path!, { recursive: true, force: true })
   const remove = async () => {
     process.off('exit', removeOnExit)
-    if (path !== undefined) await rm(path, { recursive: true, force: true })
-    await Promise.all([...dataFiles.values()].map((file) => file.close()))
+    await releaseAll([() => path && rm(path, { recursive: true, force: true }), ...dataFiles.values()])
   }
 
   try {

@@ -2,6 +2,7 @@ import type { FileSystem } from '@stratakv/core'
 import { type Logger, silentLogger } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { faultyFileSystem, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
+import { sweepFaults } from '@stratakv/testkit/internal'
 import { beforeEach, expect, it } from 'vitest'
 import { HistoryPersister } from '../../src/history/history-persister.ts'
 import type { MetricHistory } from '../../src/history/metric-history.ts'
@@ -71,4 +72,12 @@ it('a full disk loses only the history, and is logged once', async () => {
   for (let round = 0; round < 3; round++) await clock.advance(2 * minute)
   await persister.close()
   expect(warnings).toEqual(['failed to save the metric history; it will be lost at restart'])
+})
+
+it('leaks no file at any fault', async () => {
+  const callCount = await sweepFaults(async (faults) => {
+    const fs = faults.wrap(createMemoryDisk({ random: seededRandom(1) }))
+    for (let count = 0; count < 2; count++) await (await begin(fs)).persister.close()
+  })
+  expect(callCount).toBeGreaterThan(10)
 })

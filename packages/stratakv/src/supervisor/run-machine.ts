@@ -1,5 +1,6 @@
 import { PdHttpClient } from '@stratakv/client/pd-http'
 import { type Logger, type StrataError, systemClock } from '@stratakv/core'
+import { releaseAll } from '@stratakv/core/internal'
 import type { Dashboard } from '@stratakv/dashboard'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { type CheckedConfig, type Config, ConfigValueError, configSchema, PlacementDriverNode } from '@stratakv/server'
@@ -143,8 +144,7 @@ class Supervisor {
     const stopped = Promise.all([...this.#stores.values()].map((store) => store.stop()))
     await running.catch(() => {})
     const errors = await stopped
-    await this.#pd?.close()
-    await this.#directory?.release()
+    await releaseAll([this.#pd, this.#directory])
     const error = errors.find((each) => each !== undefined)
     if (error !== undefined) throw error
   }
