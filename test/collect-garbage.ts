@@ -5,8 +5,10 @@ import { afterAll } from 'vitest'
 
 setFlagsFromString('--expose-gc')
 
-// Node reports a leaked FileHandle only after it has been collected.
+// Node reports a leaked FileHandle only after it has been collected. One round is not enough for that.
 afterAll(async () => {
-  runInNewContext('gc')()
-  await setImmediate()
+  for (let round = 0; round < 3; round++) {
+    runInNewContext('gc')()
+    await setImmediate()
+  }
 })

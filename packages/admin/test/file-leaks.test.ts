@@ -75,7 +75,8 @@ it('a repair of the marker leaks no file at any fault', async () => {
     const disk = newDisk()
     await disk.createDirectory('/data')
     await replaceFile(disk, '/data/STRATAKV', Uint8Array.of(1))
-    await repairDirectory(backupDeps(faults.wrap(disk), new MemoryCluster()), '/data', report)
+    const deps = { ...backupDeps(faults.wrap(disk), new MemoryCluster()), onProgress: undefined }
+    await repairDirectory(deps, '/data', report)
   })
   expect(callCount).toBeGreaterThan(15)
 })
