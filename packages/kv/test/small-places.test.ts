@@ -9,13 +9,20 @@ import { basename, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { bytesCodec, DiskFullError, open, SnapshotTooOldError } from '@stratakv/kv'
 import { StorageNode } from '@stratakv/server'
-import { afterEach, expect, it, onTestFinished, type TestContext, vi } from 'vitest'
+import { afterEach, beforeEach, expect, it, onTestFinished, type TestContext, vi } from 'vitest'
 import { collect } from './open-database.ts'
 import { bundledKv, Opener, temporaryDirectory } from './support/opener.ts'
 
 const runCount = Number(process.env.RUNS ?? 30)
 const dayMs = 24 * 3600_000
 afterEach(() => void vi.useRealTimers())
+
+// Warnings are expected, because these tests move the clock and fill disks.
+beforeEach(() => {
+  const ignore = () => {}
+  process.on('warning', ignore)
+  return () => void process.off('warning', ignore)
+})
 
 function filesOf(directory: string) {
   return readdirSync(directory, { recursive: true, encoding: 'utf8' }).flatMap((name) => {
