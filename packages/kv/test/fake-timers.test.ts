@@ -11,6 +11,8 @@ it.each([
   ['on disk', 'before', '2001-01-01'],
   ['on disk', 'after', '2100-01-01'],
 ])('expires a key exactly by a fake Date: %s, faked %s open, at %s', async (where, when, date) => {
+  // A jump into the future causes a warning.
+  using _ = vi.spyOn(process, 'emitWarning').mockReturnValue()
   const fake = () => vi.useFakeTimers({ now: new Date(date ?? Date.now()) })
   if (when === 'before') fake()
   await using db = await open(where === 'in memory' ? ':memory:' : temporaryDirectory())
