@@ -1,13 +1,13 @@
-import { ClusterSurvey } from './health/cluster-survey.ts'
+import { ClusterSurvey, idsOf } from './health/cluster-survey.ts'
 import { checkData } from './health/data-checks.ts'
 import { checkNodes } from './health/node-checks.ts'
 import { type ClusterProblem, type Diagnosis, type ProblemAction, problemTypes } from './health/problem.ts'
-import { checkProgress } from './health/progress-checks.ts'
+import { checkProgress, measureWork } from './health/progress-checks.ts'
 import { checkRegions } from './health/region-checks.ts'
 import { checkScheduling } from './health/scheduling-checks.ts'
 import { checkSlowDisks } from './health/slow-disk-checks.ts'
 import { addressOf } from './member/member-info.ts'
-import type { EmbeddedPlacementDriver } from './placement-driver.ts'
+import type { DriverChecks, EmbeddedPlacementDriver } from './placement-driver.ts'
 
 const typeOrder: readonly string[] = Object.keys(problemTypes)
 
@@ -27,6 +27,18 @@ export function findClusterProblems(pd: EmbeddedPlacementDriver): ClusterProblem
     .flatMap((check) => check(survey))
     .sort((left, right) => typeOrder.indexOf(left.type) - typeOrder.indexOf(right.type))
     .map((diagnosis) => toProblem(diagnosis, pd.clientUrls[0] ?? ''))
+}
+
+/** @internal */
+export const driverChecks: DriverChecks = {
+  measureWork: (pd) => measureWork(new ClusterSurvey(pd)),
+
+  forcedRemovalObstacle(pd, id) {
+    const survey = new ClusterSurvey(pd)
+    const down = idsOf(survey.down.filter(({ meta }) => meta.state === 'up'))
+    if (!survey.isUp(id) || pd.storeRecord(id)!.stats === undefined || down.length === 0) return undefined
+    return `it is running, while ${survey.describe(down)} is down. Check the ID, or stop it first`
+  },
 }
 
 function toProblem(diagnosis: Diagnosis, pdUrl: string): ClusterProblem {

@@ -1,6 +1,7 @@
 import { releaseAll } from '@stratakv/core/internal'
 import { resolvePdConfig } from '@stratakv/pd-scheduler/internal'
 import { createClusterId, createMemberId } from './cluster.ts'
+import { driverChecks } from './cluster-problems.ts'
 import { createDurableDirectory } from './durable-directory.ts'
 import { groupKeys } from './member/group-records.ts'
 import { MemberError } from './member/member-error.ts'
@@ -53,7 +54,10 @@ export async function openPlacementDriver(
       ])
     }
 
-    const driver = new EmbeddedPlacementDriver(deps, options, withValidation(metadata), { releaseStorage })
+    const driver = new EmbeddedPlacementDriver(deps, options, withValidation(metadata), {
+      checks: driverChecks,
+      releaseStorage,
+    })
     if (!options.ignoresWallClock) await driver.gc.startPendingTtls()
     await driver.timestamps(1)
     return driver

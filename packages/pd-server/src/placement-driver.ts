@@ -63,10 +63,8 @@ import {
 import { EtcdKv } from './etcd-kv.ts'
 import { etcdRecords } from './etcd-records.ts'
 import { GcSafePoints, neverExpires } from './gc-safe-points.ts'
-import { ClusterSurvey } from './health/cluster-survey.ts'
 import { HealthHistory } from './health/health-history.ts'
-import { measureWork } from './health/progress-checks.ts'
-import { ProgressTracker } from './health/progress-tracker.ts'
+import { ProgressTracker, type SchedulingTask } from './health/progress-tracker.ts'
 import { IdAllocator } from './id-allocator.ts'
 import {
   defaultKeyVisualizerOptions,
@@ -157,6 +155,12 @@ const maxPendingChanges = 10_000
 const minJointConsensusVersion = '5.0.0'
 export const defaultRewriteAfterBytes = 256 * 1024
 
+/** The health checks that PD runs by itself. They are passed in, because they read all of its state. @internal */
+export interface DriverChecks {
+  measureWork(pd: EmbeddedPlacementDriver): Record<SchedulingTask, number>
+  forcedRemovalObstacle(pd: EmbeddedPlacementDriver, id: StoreId): string | undefined
+}
+
 /**
  * An in-process PD. Stores and clients in the same process use it as a {@link PlacementDriver}; its other properties
  * and methods are for the gRPC and HTTP services.
@@ -202,6 +206,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /** Traffic history by key range. */
   readonly keyVisualizer: KeyVisualizer
   readonly unsafeRecovery: UnsafeRecoveryController
+  readonly #checks: DriverChecks
   readonly #releaseStorage: (() => Promise<void>) | undefined
   readonly #tso: TsoService
   readonly #ids: IdAllocator
@@ -225,18 +230,21 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     options: PlacementDriverOptions,
     metadata: Metadata,
     {
+      checks,
       releaseStorage,
       isFailover = false,
       holdsLease,
       memberHealth,
     }: {
+      checks: DriverChecks
       releaseStorage?: () => Promise<void>
       isFailover?: boolean
       holdsLease?: () => boolean
       memberHealth?: () => readonly MemberHealth[]
-    } = {},
+    },
   ) {
     const { clock, telemetry } = deps
+    this.#checks = checks
     this.clock = clock
     this.#releaseStorage = releaseStorage
     this.#clientUrls = [...options.clientUrls]
@@ -460,13 +468,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    */
   async removeStore(id: StoreId, options: { readonly force: boolean }): Promise<void> {
     return this.#runSerialized(() => {
-      const survey = new ClusterSurvey(this)
-      const down = survey.down.filter(({ meta }) => meta.state === 'up').map(({ meta }) => meta.id)
-      if (options.force && survey.isUp(id) && this.storeRecord(id)!.stats !== undefined && down.length > 0)
-        throw invalidStoreError(
-          id,
-          `it is running, while ${survey.describe(down)} is down. Check the ID, or stop it first`,
-        )
+      const obstacle = options.force ? this.#checks.forcedRemovalObstacle(this, id) : undefined
+      if (obstacle !== undefined) throw invalidStoreError(id, obstacle)
       return this.#cluster.removeStore(id, options)
     })
   }
@@ -600,7 +603,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
         : [],
     )
     this.slowStores.observe(reporting, servingMs)
-    if (this.progress.isDue(servingMs)) this.progress.sample(measureWork(new ClusterSurvey(this)), servingMs)
+    if (this.progress.isDue(servingMs)) this.progress.sample(this.#checks.measureWork(this), servingMs)
 
     // Check all offline stores on any store's heartbeat, because a dead store sends no heartbeats itself.
     if (this.#cluster.emptyOfflineStores().length + this.#cluster.unrecordedTombstones().length > 0)

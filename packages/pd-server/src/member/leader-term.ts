@@ -1,4 +1,5 @@
 import { AssertionError, StrataError, type Term } from '@stratakv/core'
+import { driverChecks } from '../cluster-problems.ts'
 import type { Metadata } from '../metadata.ts'
 import { EmbeddedPlacementDriver, type PlacementDriverDeps, type PlacementDriverOptions } from '../placement-driver.ts'
 import type { MemberHealth } from './member-info.ts'
@@ -24,7 +25,7 @@ export class LeaderTerm {
     },
   ) {
     this.term = term
-    this.driver = new EmbeddedPlacementDriver(deps, options, metadata, leadership)
+    this.driver = new EmbeddedPlacementDriver(deps, options, metadata, { ...leadership, checks: driverChecks })
     // Persist the first TSO window before the first TSO request arrives. If the write fails, that request gets the
     // error.
     this.driver.timestamps(1).catch(rethrowUnexpected)
