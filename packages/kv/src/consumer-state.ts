@@ -16,7 +16,7 @@ import { ScheduleCursor } from './schedule-cursor.ts'
  *
  * One transaction at a time records outcomes, renews leases and claims jobs.
  *
- * Handlers start only for an eighth of a lease after a commit. The others then wait for a transaction that records all
+ * Handlers start only for an eighth of a lease after the first one. The others then wait for a transaction that records all
  * outcomes and renews all leases. Handlers that block the event loop would otherwise, one after the other, outlast the leases.
  */
 
@@ -97,7 +97,8 @@ export class ConsumerState {
   #transaction: TransactionState = { name: 'idle' }
   /** When the times of the active jobs are checked next. */
   #checkAt = never
-  #startsUntil: Instant = 0
+  /** `never` until a handler starts. */
+  #startsUntil = never
   #isStartDeferred = false
 
   constructor(options: ConsumerOptions) {
@@ -145,6 +146,7 @@ export class ConsumerState {
     if (job?.stage.name !== 'loading') return 'skip'
     this.#isStartDeferred = now >= this.#startsUntil
     if (this.#isStartDeferred) return 'wait'
+    this.#startsUntil = Math.min(this.#startsUntil, now + checkShare * this.#options.visibilityTimeoutMs)
     this.#setStage(job, { name: 'running', until: now + this.#options.timeoutMs })
     return 'run'
   }
@@ -171,7 +173,7 @@ export class ConsumerState {
     if (this.#phase.name === 'handing-back') this.#phase = { name: 'handing-back', until: now + handBackTimeoutMs }
 
     if (startedAt >= this.#startsUntil) {
-      this.#startsUntil = now + checkShare * this.#options.visibilityTimeoutMs
+      this.#startsUntil = never
       if (this.#isStartDeferred) this.#actions.push({ type: 'resume' })
       this.#isStartDeferred = false
     }

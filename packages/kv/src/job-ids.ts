@@ -6,7 +6,6 @@ import {
   type IdHolder,
   impliedKey,
   type JobKey,
-  jobKeyOf,
   leasedAtMs,
   type QueueTables,
   type ScheduledJob,
@@ -30,6 +29,12 @@ import { type Snapshot, Transaction } from './subspace.ts'
 /** The duplicates that one transaction deletes. */
 const maxDeleteCount = 2048
 const unchecked = { checkConflicts: false }
+
+export interface JobLocation {
+  readonly jobKey: JobKey
+  /** Finds a job that version 0.1.0 or 0.2.0 has left without an index. */
+  readonly lastKey?: ScheduleKey
+}
 
 interface JobsOfId {
   readonly id: string
@@ -114,6 +119,7 @@ export class JobIds {
     if (sequence === undefined) return
     const tables = this.#tables
     const holder = await tx.in(tables.holders).get([id])
+    if (holder === undefined) await this.repair(tx, id)
     if (holder?.sequence !== sequence) return
     tx.in(tables.holders).delete([id])
 
@@ -124,24 +130,22 @@ export class JobIds {
 
   /** Deletes jobs with `id` that are not running. Duplicates go first, so that none takes the place of its original. */
   async cancel(tx: AnyTransaction, id: string): Promise<{ count: number; hasMore: boolean }> {
-    const { waiting, holders, schedule } = this.#tables
+    const { waiting, holders } = this.#tables
     const { entries, cursor } = await tx.in(waiting).page([id], { limit: maxDeleteCount, reverse: true })
-    const jobs = entries.map(({ key }) => ({ jobKey: key }))
+    const jobs: JobLocation[] = entries.map(({ key }) => ({ jobKey: key }))
 
     const holder = await tx.in(holders).get([id], unchecked)
-    const keys = [impliedKey(id), [leasedAtMs, id] as const, holder && ([leasedAtMs, holder.sequence] as const)]
-    for (const key of keys) {
-      const entry = key && (await tx.in(schedule).getEntry(key))
-      const job = entry && asOf(toScheduledJob(entry), tx.startedAtMs)
-      if (job?.state.id === id && job.state.lease === undefined) jobs.push({ jobKey: jobKeyOf(job) })
+    for (const jobKey of holder ? ([[id], [id, holder.sequence]] as const) : ([[id]] as const)) {
+      const job = await this.#find(tx, jobKey)
+      if (job && asOf(job, tx.startedAtMs).state.lease === undefined) jobs.push({ jobKey, lastKey: job.key })
     }
     await this.delete(tx, jobs)
     return { count: jobs.length, hasMore: cursor !== undefined }
   }
 
-  /** Deletes jobs wherever they are. `lastKey` finds those that versions 0.1.0 and 0.2.0 have left without an index. */
-  async delete(tx: AnyTransaction, jobs: readonly { jobKey: JobKey; lastKey?: ScheduleKey }[]): Promise<void> {
-    const { waiting, schedule, payloads, deadLetters } = this.#tables
+  /** Deletes jobs wherever they are. */
+  async delete(tx: AnyTransaction, jobs: readonly JobLocation[]): Promise<void> {
+    const { waiting, schedule, payloads, deadLetters, holders } = this.#tables
     const jobKeys = jobs.map(({ jobKey }) => jobKey)
     const indexed = await tx.in(waiting).getMany(jobKeys, unchecked)
     for (const [index, { jobKey, lastKey }] of jobs.entries()) {
@@ -151,45 +155,70 @@ export class JobIds {
         if (key !== undefined) tx.in(schedule).delete(key)
       for (const table of [waiting, payloads, deadLetters]) tx.in<unknown, JobKey>(table).delete(jobKey)
     }
-    await Promise.all(jobKeys.map((jobKey) => this.release(tx, jobKey)))
+
+    const ids = [...new Set(jobKeys.flatMap(([id, sequence]) => (sequence === undefined ? [] : id)))]
+    const held = new Set(
+      (await tx.in(holders).getMany(ids.map((id) => [id] as const))).map((holder) => holder?.sequence),
+    )
+    for (const jobKey of new Map(jobKeys.map((each) => [each[1], each])).values())
+      if (held.has(jobKey[1])) await this.release(tx, jobKey)
   }
 
   /**
    * Reads the jobs under `id`, and first undoes what refers to a job that is gone. An application may have deleted any of a
    * queue's keys, for example with `Subspace.clear`.
    *
-   * @param due jobs that are known to exist
+   * @param due jobs that are known to be in the schedule
    */
   async repair(tx: AnyTransaction, id: string, limit = 1, due: readonly ScheduledJob[] = []): Promise<JobsOfId> {
     const tables = this.#tables
+    const findPending = async ({ key }: Entry<ScheduleKey, JobKey>) =>
+      (await this.#hasPayload(tx, key)) ? await this.#find(tx, key) : undefined
     for (;;) {
       const jobs = await this.#read(tx, id, limit)
-      const [first] = jobs.pending
-      if (jobs.holder !== undefined && !(await this.#exists(tx, [id, jobs.holder.sequence]))) {
+      const { holder, pending } = jobs
+      if (holder !== undefined && (await this.#find(tx, [id, holder.sequence])) === undefined) {
         tx.in(tables.holders).delete([id])
         continue
       }
-      if (first === undefined || due.some(({ key }) => key[1] === first.value[1])) return jobs
+      // A job without duplicates does no harm if its payload is gone.
+      const [first] = pending
+      if (first === undefined || (pending.length === 1 && due.some(({ key }) => key[1] === first.value[1]))) return jobs
 
-      const entry = await tx.in(tables.schedule).getEntry(first.value, unchecked)
-      if (entry === undefined) tables.deleteWaiting(tx, first.value, first.key)
-      else if (entry.key[0] === blockedAtMs && !jobs.holder)
-        tables.moveWaiting(tx, toScheduledJob(entry), tx.startedAtMs)
+      const job = await findPending(first)
+      if (job === undefined) {
+        const batch = (await this.#read(tx, id, maxDeleteCount)).pending
+        const found = await Promise.all(batch.map(findPending))
+        for (const [at, { key, value }] of batch.entries()) if (!found[at]) tables.deleteWaiting(tx, value, key)
+      } else if (job.key[0] === blockedAtMs && holder === undefined) tables.moveWaiting(tx, job, tx.startedAtMs)
       else return jobs
     }
   }
 
-  async #exists(tx: AnyTransaction, jobKey: readonly [id: string, sequence: string]): Promise<boolean> {
-    const { waiting, payloads } = this.#tables
+  async #find(tx: AnyTransaction, jobKey: JobKey): Promise<ScheduledJob | undefined> {
+    const { waiting, deadLetters } = this.#tables
     const schedule = tx.in(this.#tables.schedule)
-    const key = (await tx.in(waiting).get(jobKey, unchecked)) ?? [leasedAtMs, jobKey[1]]
-    if ((await schedule.get(key, unchecked)) !== undefined) return true
+    const [id, sequence = id] = jobKey
+    const isIt = (job: ScheduledJob) => job.state.id === id && job.key[1] === sequence
+    const indexed = await tx.in(waiting).get(jobKey, unchecked)
+    const keys = indexed
+      ? [indexed]
+      : [[leasedAtMs, sequence] as const, impliedKey(sequence) ?? ([0, sequence] as const)]
+    const job = (await schedule.getEntries(keys, unchecked))
+      .flatMap((entry) => (entry ? toScheduledJob(entry) : []))
+      .find(isIt)
+    if (job || indexed || !(await this.#hasPayload(tx, jobKey)) || (await tx.in(deadLetters).get(jobKey, unchecked)))
+      return job
 
     // A lease of version 0.2.0 has no index, and is usually near the end.
-    if ((await tx.in(payloads).count(jobKey, unchecked)) === 0) return false
-    for await (const [, sequence] of schedule.keys([], { ...unchecked, reverse: true }))
-      if (sequence === jobKey[1]) return true
-    return false
+    for await (const entry of schedule.list([], { ...unchecked, reverse: true }))
+      if (isIt(toScheduledJob(entry))) return toScheduledJob(entry)
+    return undefined
+  }
+
+  /** It does not decode the payload. */
+  async #hasPayload(tx: AnyTransaction, jobKey: JobKey): Promise<boolean> {
+    return (await tx.in(this.#tables.payloads).count([], { ...unchecked, start: jobKey, end: [...jobKey, null] })) > 0
   }
 
   /** Returns the holder of `id`, and its first pending jobs. A caller that depends on one of them writes its key. */

@@ -193,12 +193,7 @@ export class QueueConsumer<Payload> implements Consumer {
     try {
       const payload = await this.#tables.payloads.get(jobKeyOf(lease))
       // Without a payload, the job has been completed by another consumer or deleted.
-      let verdict = payload === undefined ? 'skip' : this.#state.onLoaded(lease, clock.now())
-      for (; verdict === 'wait'; verdict = this.#state.onLoaded(lease, clock.now())) {
-        this.#advanceSoon()
-        await new Promise<void>((resolve) => this.#deferredStarts.push(resolve))
-      }
-      if (payload !== undefined && verdict === 'run') {
+      if (payload !== undefined && (await this.#awaitTurn(lease))) {
         hasStarted = true
         inBackground(() => this.#setTimer())
         await handler({ id, payload, attempt: attempts + 1, signal: controller.signal })
@@ -213,6 +208,18 @@ export class QueueConsumer<Payload> implements Consumer {
       }
     }
     this.#advanceSoon()
+  }
+
+  /** Resolves to false if the handler must not run. */
+  async #awaitTurn(lease: Lease): Promise<boolean> {
+    for (;;) {
+      // Each handler gets a task of its own, so that the next one sees a block that follows a resolved promise.
+      await new Promise<void>((resolve) => clock.immediate(resolve))
+      const verdict = this.#state.onLoaded(lease, clock.now())
+      if (verdict !== 'wait') return verdict === 'run'
+      this.#advanceSoon()
+      await new Promise<void>((resolve) => this.#deferredStarts.push(resolve))
+    }
   }
 
   async #watch(): Promise<void> {

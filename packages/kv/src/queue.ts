@@ -6,7 +6,7 @@
 import { InvalidArgumentError, physicalMs } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { isUnreadableValue } from './errors.ts'
-import { JobIds } from './job-ids.ts'
+import { JobIds, type JobLocation } from './job-ids.ts'
 import type { Key } from './key.ts'
 import { type Consumer, type Job, type ListenOptions, listenOptionsCheck, QueueConsumer } from './queue-consumer.ts'
 import {
@@ -19,7 +19,6 @@ import {
   leasedAtMs,
   QueueTables,
   type ScheduledJob,
-  type ScheduleKey,
   toScheduledJob,
 } from './queue-tables.ts'
 import { retryWhileDiskFull, type Snapshot, type Subspace, type Transaction } from './subspace.ts'
@@ -170,7 +169,7 @@ export class Queue<Payload = unknown> {
   async clear(): Promise<void> {
     const { schedule, deadLetters } = this.#tables
     const snapshot = await schedule.snapshot()
-    const batch: { jobKey: JobKey; lastKey?: ScheduleKey }[] = []
+    const batch: JobLocation[] = []
     const flush = async () => {
       const jobs = batch.splice(0)
       await retryWhileDiskFull(() =>

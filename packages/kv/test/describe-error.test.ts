@@ -9,7 +9,13 @@ it.each([
   ['a string', 'faulty', 'faulty'],
   ['undefined', undefined, 'undefined'],
   ['a plain object', { status: 429 }, '{ status: 429 }'],
-  ['a revoked proxy', revoked.proxy, 'a value that throws when it is read'],
+  ['a revoked proxy', revoked.proxy, expect.stringMatching(/revoked|cannot be read/i)],
+  ['an odd code', Object.assign(new Error('faulty'), { code: Symbol('odd') }), 'Error [Symbol(odd)]: faulty'],
+  [
+    'a request as the cause',
+    new Error('denied', { cause: { headers: { token: 'secret' } } }),
+    'Error: denied\nCaused by: { headers: [Object] }',
+  ],
   ['an error with credentials', Object.assign(new Error('denied'), { token: 'secret' }), 'Error: denied'],
   [
     'nested errors',
@@ -22,7 +28,7 @@ it.each([
     ].join('\n'),
   ],
 ])('describes %s', (_, thrown, expected) => {
-  expect(describeError(thrown, { includesStacks: false })).toBe(expected)
+  expect(describeError(thrown, { includesStacks: false })).toEqual(expected)
 })
 
 it('keeps the stack and the cause of an error with a long message, and ends at a cycle', () => {

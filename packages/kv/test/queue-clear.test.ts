@@ -57,3 +57,35 @@ it.each([
   expect(await queue.enqueue('new', { id })).toBe(id)
   await expect.poll(payloads).toEqual(['runs', 'new'])
 })
+
+it.each(['enqueue', 'enqueueIn'])(
+  'does not drop a job of %s as the duplicate of one whose payload is gone',
+  async (method) => {
+    const { db, queue, listen, drained, payloads } = await openQueue()
+    const options = { id: 'a' }
+    await db.transaction((tx) => Array.from({ length: 300 }, () => queue.enqueueIn(tx, 'old', options)))
+    await db.clear(['jobs', 'payloads'])
+
+    if (method === 'enqueue') await queue.enqueue('new', options)
+    else await db.transaction((tx) => queue.enqueueIn(tx, 'new', options))
+    listen(() => {})
+    await drained()
+    expect(payloads()).toEqual(['new'])
+  },
+)
+
+it('starts a blocked job after its predecessor, although the holder of their ID has been deleted', async () => {
+  const { db, queue, listen, drained, payloads } = await openQueue()
+  let finish = () => {}
+  await queue.enqueue('runs', { id: 'a' })
+  listen(({ payload }) => payload === 'runs' && new Promise<void>((resolve) => (finish = resolve)), { concurrency: 2 })
+  await queue.enqueue('unrelated')
+  await expect.poll(payloads).toEqual(['runs', 'unrelated'])
+  await queue.enqueue('blocked', { id: 'a' })
+  await expect.poll(() => db.count(['jobs', 'schedule', blockedAtMs])).toBe(1)
+
+  await db.clear(['jobs', 'holders'])
+  finish()
+  await drained()
+  expect(payloads()).toEqual(['runs', 'unrelated', 'blocked'])
+})

@@ -120,6 +120,14 @@ describe('the jobs of version 0.2.0', () => {
     await expect.poll(payloads).toEqual(['a', 'b', 'c'])
   })
 
+  it('can be cancelled once their lease has ended', async () => {
+    const { db, queue, storedKeyCount } = await openQueue()
+    await db.set(['jobs', 'payloads', 'a'], 'old')
+    await db.set(['jobs', 'schedule', 1000, 'a'], { id: 'a', attempts: 0, lease: 'gone' })
+    expect(await queue.cancel('a')).toBe(true)
+    expect(await storedKeyCount()).toBe(0)
+  })
+
   it('hold their ID while they run', async () => {
     const { db, queue, listen, payloads, advance, drained, storedKeyCount } = await openQueue()
     await db.transaction((tx) => {
@@ -149,7 +157,8 @@ it('records a job that has blocked the event loop before it starts the next of i
   const visibilityTimeoutMs = 4000
   await db.transaction((tx) => ['blocks', 'next'].map((payload) => queue.enqueueIn(tx, payload)))
   let remaining: Promise<unknown[]> | undefined
-  const handle = ({ payload }: Job) => {
+  const handle = async ({ payload }: Job) => {
+    await undefined
     if (payload === 'next') remaining = collect(queue.list())
     else Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, visibilityTimeoutMs / 5)
   }
