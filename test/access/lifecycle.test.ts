@@ -115,9 +115,11 @@ it('only logs in the mode audit, and then ends the streams that it has tolerated
   await stranger.txn((txn) => txn.put('a', '1'))
   expect(text(await stranger.txn((txn) => txn.get('a')))).toBe('1')
   await changes.next()
-  expect(cluster.auditLog()).toContainEqual(
-    expect.objectContaining({ event: 'would-deny', identity: 'stranger', operation: tikv.kvPrewrite.path }),
-  )
+  await expect
+    .poll(() => cluster.auditLog())
+    .toContainEqual(
+      expect.objectContaining({ event: 'would-deny', identity: 'stranger', operation: tikv.kvPrewrite.path }),
+    )
   await cluster.setMode('enforce')
   await expect(changes.next()).rejects.toThrow('permission denied')
 })
@@ -141,14 +143,14 @@ describe('the audit log', () => {
       { event: 'operation', identity: 'admin', address, operation: 'DELETE /pd/api/v1/gc/external' },
       { event: 'denied', identity: 'write', address, operation: 'GET /pd/api/v1/region/key' },
     ])
-      expect(cluster.auditLog()).toContainEqual(expect.objectContaining(entry))
+      await expect.poll(() => cluster.auditLog()).toContainEqual(expect.objectContaining(entry))
   })
 
   it('counts a flood of denials, and is rotated', { tags: ['long'] }, async () => {
     const config = { 'security.audit-log.max-size': 16_384, 'security.audit-log.max-backups': 2 }
     await using cluster = await SharedCluster.start({ config })
     for (let index = 0; index < 200; index++) await cluster.http('write', 'pd', 'GET', `/pd/api/v1/store/${index}`)
-    expect(cluster.auditLog().filter(({ event }) => event === 'denied')).toHaveLength(20)
+    await expect.poll(() => cluster.auditLog().filter(({ event }) => event === 'denied')).toHaveLength(20)
     for (let index = 0; index < 600; index++) await cluster.call('admin', pdMethods.allocID, {})
     await cluster.node.close()
     expect(cluster.auditLog().at(-1)).toMatchObject({ event: 'more-denials', identity: 'write', count: 180 })

@@ -206,7 +206,7 @@ it('takes the cluster token for an administrator on the HTTP ports', async () =>
   const headers = { authorization: `Bearer ${record!.text}` }
   expect((await cluster.http('stranger', 'status', 'PUT', '/log-level', headers)).status).toBe(200)
   expect((await cluster.http('stranger', 'status', 'GET', '/unclassified', headers)).status).toBe(403)
-  expect(cluster.auditLog()).toContainEqual(
-    expect.objectContaining({ operation: 'PUT /log-level', detail: 'with the cluster token' }),
-  )
+  await expect
+    .poll(() => cluster.auditLog())
+    .toContainEqual(expect.objectContaining({ operation: 'PUT /log-level', detail: 'with the cluster token' }))
 })

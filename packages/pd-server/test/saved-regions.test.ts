@@ -74,12 +74,14 @@ describe('after a restart of PD', () => {
   })
 
   it('a region that never reports has lost its quorum, although its stores are up', async () => {
+    // Each region of this cluster has one replica.
+    const problems = () => findClusterProblems(sample.pd).filter(({ type }) => type !== 'single-point-of-failure')
     await sample.clock.advance(120_000)
     for (const id of [1, 2]) await beat(id)
-    expect(findClusterProblems(sample.pd)).toEqual([])
+    expect(problems()).toEqual([])
     await sample.clock.advance(1)
-    expect(findClusterProblems(sample.pd)).toMatchObject([{ type: 'quorum-lost', storeIds: [2] }])
+    expect(problems()).toMatchObject([{ type: 'quorum-lost', storeIds: [2] }])
     sample.pd.reportRegion(report(right))
-    expect(findClusterProblems(sample.pd)).toEqual([])
+    expect(problems()).toEqual([])
   })
 })

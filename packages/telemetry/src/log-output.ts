@@ -74,7 +74,7 @@ export class QueuedOutput implements LogOutput {
     }
     if (this.#draining !== undefined) return
     if (!this.#isFile && this.#writeQueueSync()) this.#reportDropped()
-    else this.#draining = this.#drain()
+    else if (this.#lines.length > 0) this.#draining = this.#drain()
   }
 
   async flush(): Promise<void> {
