@@ -156,6 +156,15 @@ it('announces a stall once, with the first sample that shows it', async () => {
   expect(state.stallCount).toBe(1)
 })
 
+it('gives a write longer on a disk that is always slow, but at most three timeouts', async () => {
+  const { health, run } = start()
+  await run(10_000, { logLatencyMs: 1000 })
+  await run(250, { logLatencyMs: undefined, logDelayMs: 5900 })
+  expect(health.state).not.toBe('stalled')
+  await run(250, { logLatencyMs: undefined, logDelayMs: 6000 })
+  expect(health.state).toBe('stalled')
+})
+
 it('is not stalled by a write that has only waited for a pause of the process', async () => {
   const { health, run } = start({ timerDelayMs: 3000 })
   await run(3250, { logDelayMs: 3000 })

@@ -39,6 +39,13 @@ export interface StoreHealthOptions {
 
 /** An engine pauses writes for its compactions, so it gets this many failure timeouts. */
 const engineStallFactor = 3
+/**
+ * On a slow disk, a log write counts as stalled only after this many times the usual latency, because rotating the log takes
+ * several syncs. It gets at most as long as the engine.
+ */
+const usualWritesPerStall = 16
+/** The weight of a sample in the usual latency. */
+const latencySmoothing = 1 / 4
 /** A write waits for up to two rounds of a busy event loop, and a timer for half a round on average. */
 const writeWaitPerTimerWait = 4
 /** For this long after a restart, a backlog is what the store has missed, and is not reported as a slow disk. */
@@ -56,6 +63,7 @@ export class StoreHealth {
   /** The replicas that were opened at startup, and have not been current since. */
   #catchingUp: readonly Replica[] = []
   #lastApplyDelayMs = 0
+  #usualLatencyMs = 0
   #isStalled = false
   #isStopping = false
   #timer: Timer | undefined
@@ -146,7 +154,11 @@ export class StoreHealth {
   #observe(sample: DiskSample): void {
     const { flow, writer, canProbe, onStalled } = this.#deps
     this.#lastApplyDelayMs = sample.applyDelayMs
-    const stalledMs = Math.max(sample.logDelayMs, sample.engineDelayMs / engineStallFactor) - sample.loopWaitMs
+    this.#usualLatencyMs += latencySmoothing * ((sample.logLatencyMs ?? this.#usualLatencyMs) - this.#usualLatencyMs)
+    const slowness = (usualWritesPerStall * this.#usualLatencyMs) / this.#options.failureTimeoutMs
+    const logStallFactor = Math.min(Math.max(1, slowness), engineStallFactor)
+    const stalledMs =
+      Math.max(sample.logDelayMs / logStallFactor, sample.engineDelayMs / engineStallFactor) - sample.loopWaitMs
     const wasStalled = this.#isStalled
     this.#isStalled = stalledMs >= this.#options.failureTimeoutMs
     if (this.#isStalled && !wasStalled) onStalled()
