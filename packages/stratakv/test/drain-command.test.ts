@@ -196,7 +196,7 @@ describe('a drain', () => {
     await heartbeat(1, { pendingPeers: [fullRegion.peers[2]!] })
     await sample.clock.advance(2000)
     expect(progress.at(-1)).toBe(
-      'store 1 cannot be stopped yet: 1 region would lose quorum without the store, including region 2',
+      'store 1 cannot be stopped yet: 1 region would lose quorum without the store, including region 2; store 3 is behind',
     )
     expect(isDone).toBe(false)
     await heartbeat(1)
