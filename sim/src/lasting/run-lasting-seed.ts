@@ -237,7 +237,8 @@ class LastingRun {
       const summary = schedulers?.status('balance-leader-scheduler').summary ?? 'PD has no leader'
       return /^store |^PD /.test(summary) ? summary : undefined
     })
-    await this.#advance(2 * minuteMs)
+    // The hot region scheduler acts only after minutes of statistics, whatever the disks do.
+    await this.#advance(8 * minuteMs)
   }
 
   async #awaitHealthy(when: string): Promise<void> {

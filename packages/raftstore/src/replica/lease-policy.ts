@@ -4,7 +4,7 @@ import type { Clock, Instant } from '@stratakv/core'
 // the argument for their safety. Read it before you change a number here.
 
 /** No lease is longer, whatever the settings. A restarted store thus knows how long the leases that it has backed last. */
-export const maxLeaseMs = 1500
+const maxLeaseMs = 1500
 /** The highest ratio between the rates of two monotonic clocks. */
 const maxClockRateRatio = 1.1
 /** The default election timeout of version 0.2.0, whose leaders do not state their lease. */
