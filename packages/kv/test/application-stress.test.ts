@@ -16,6 +16,8 @@ import { Opener, type OpenerContext, ownerOf, temporaryDirectory } from './suppo
 const jobCount = Number(process.env.JOBS ?? 2000)
 const hotMs = 1000 * Number(process.env.HOT_SECONDS ?? 10)
 const watchCount = 10_000
+/** The default of `listen`. */
+const maxInterruptions = 10
 const range = (count: number) => Array.from({ length: count }, (_, index) => index)
 
 describe.each(['a directory', 'a cluster'])('on %s', { timeout: 1_800_000 }, (kind) => {
@@ -35,7 +37,7 @@ describe.each(['a directory', 'a cluster'])('on %s', { timeout: 1_800_000 }, (ki
     return `tikv://${(await node.serve()).pd}`
   }
 
-  it(`exactly the faulty ones of ${jobCount} jobs become dead letters while consumers are killed and redeployed`, async () => {
+  it(`the faulty ones of ${jobCount} jobs become dead letters, and no short healthy one, while consumers are killed and redeployed`, async () => {
     const [location, logs] = [await newLocation(), temporaryDirectory()]
     const faults = ['crash', 'throw', 'hang', 'slow']
     const faultOf = (index: number) =>
@@ -80,8 +82,14 @@ describe.each(['a directory', 'a cluster'])('on %s', { timeout: 1_800_000 }, (ki
       await Promise.all([...consumers.map((opener) => opener.kill()), ...supervisors])
     }
 
-    const deadIds = (await collect(queue.deadLetters())).map(({ id }) => id)
-    expect(deadIds).toEqual(ids.filter((id) => /crash|throw|hang/.test(id)).sort())
+    const deadLetters = await collect(queue.deadLetters())
+    const deadIds = deadLetters.map(({ id }) => id)
+    // A long job can be running during as many crashes as the jobs that cause them.
+    const bystanders = deadLetters.filter(({ id }) => id.startsWith('slow'))
+    for (const bystander of bystanders) expect(bystander).toMatchObject({ interruptions: maxInterruptions })
+    expect(deadIds.filter((id) => !id.startsWith('slow'))).toEqual(
+      ids.filter((id) => /crash|throw|hang/.test(id)).sort(),
+    )
     const runs = new Map(ids.map((id) => [id, [] as { start: number; end: number; outcome?: string }[]]))
     for (const pid of readdirSync(logs)) {
       const latest = new Map<string, { end: number; outcome?: string }>()
@@ -98,7 +106,7 @@ describe.each(['a directory', 'a cluster'])('on %s', { timeout: 1_800_000 }, (ki
         .some(({ start }, index) => start < (list[index - 1]?.end ?? 0)),
     )
     const unfinished = [...runs].filter(
-      ([id, list]) => /none|slow/.test(id) && !list.some(({ outcome }) => outcome === 'done'),
+      ([id, list]) => /none|slow/.test(id) && !deadIds.includes(id) && !list.some(({ outcome }) => outcome === 'done'),
     )
     expect([overlaps, unfinished, await db.count()]).toEqual([[], [], 2 * deadIds.length])
     console.log(

@@ -25,17 +25,17 @@ describe('the Raft log of a node', () => {
       await using node = await open()
       await node.raw.put('a', '1')
     }
-    expect(await directories()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'raft-engine', 'snap'])
+    expect(await directories()).toEqual(['LOCK', 'RUNS', 'STRATAKV', 'kv', 'pd', 'raft-engine', 'snap'])
     {
       await using node = await open({ 'raft-engine.enable': false })
       expect(text(await node.raw.get('a'))).toBe('1')
       await node.raw.put('b', '2')
     }
-    expect(await directories()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'raft', 'snap'])
+    expect(await directories()).toEqual(['LOCK', 'RUNS', 'STRATAKV', 'kv', 'pd', 'raft', 'snap'])
     expect(await parts()).toEqual(['kv', 'pd', 'raft'])
     await using node = await open()
     expect([text(await node.raw.get('a')), text(await node.raw.get('b'))]).toEqual(['1', '2'])
-    expect(await directories()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'raft-engine', 'snap'])
+    expect(await directories()).toEqual(['LOCK', 'RUNS', 'STRATAKV', 'kv', 'pd', 'raft-engine', 'snap'])
   })
 
   it('can be in another directory', async () => {
@@ -44,7 +44,7 @@ describe('the Raft log of a node', () => {
       await using node = await open(config)
       await node.raw.put('a', '1')
     }
-    expect(await directories()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'snap'])
+    expect(await directories()).toEqual(['LOCK', 'RUNS', 'STRATAKV', 'kv', 'pd', 'snap'])
     // Without the setting, the missing log is detected before a new one is created.
     await expect(open()).rejects.toThrow(/raft-engine is missing/)
     await using node = await open(config)
@@ -55,6 +55,6 @@ describe('the Raft log of a node', () => {
     await (await open()).close()
     await rm(join(dataDir, 'raft-engine'), { recursive: true })
     await expect(open()).rejects.toMatchObject({ code: 'SERVER_DATA_DIRECTORY_INCOMPLETE' })
-    expect(await directories()).toEqual(['LOCK', 'STRATAKV', 'kv', 'pd', 'snap'])
+    expect(await directories()).toEqual(['LOCK', 'RUNS', 'STRATAKV', 'kv', 'pd', 'snap'])
   })
 })
