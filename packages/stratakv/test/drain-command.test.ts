@@ -94,6 +94,28 @@ describe('a drain', () => {
     expect((await sample.clock.settle(patient.findStore('1'), 10_000)).store.id).toBe(1)
   })
 
+  it.each([1, 2, 3, 4, 5])("starts a drain although PD's leader changes at request %i", async (failingRequest) => {
+    await threeStores()
+    const pd = inProcessPd(sample.pd)
+    let requestCount = 0
+    const unlessLeaderChanges = <T>(path: string, send: () => Promise<T>) =>
+      ++requestCount === failingRequest
+        ? Promise.reject(new PdHttpStatusError(path, 500, 'redirect to not leader'))
+        : send()
+    const interrupted = new StoreDrainer({
+      pd: {
+        get: (path) => unlessLeaderChanges(path, () => pd.get(path)),
+        change: (method, path, body) => unlessLeaderChanges(path, () => pd.change(method, path, body)),
+      },
+      clock: sample.clock,
+      onProgress() {},
+    })
+
+    const outcome = interrupted.findStore('1').then((store) => interrupted.begin(store, 60))
+    expect(await sample.clock.settle(outcome, 10_000)).toBe('drained')
+    expect(requestCount, 'requests, including the retry').toBeGreaterThan(5)
+  })
+
   async function beat(...ids: number[]): Promise<void> {
     for (const id of ids) await sample.pd.storeHeartbeat(stats(id))
   }
@@ -313,7 +335,7 @@ describe('a drain of a node with a PD member', () => {
     const { group, one, other, drain } = await startCluster()
     group.machines[other - 1]!.crash()
     await drain(4)
-    await expect(drain(one)).rejects.toThrow(`Down, behind or drained: pd-${other}`)
+    await expect(drain(one)).rejects.toThrow(`Unavailable: pd-${other}`)
   })
 
   it('does not complete while another member is drained', async () => {

@@ -63,7 +63,7 @@ export class StoreDrainer {
    * @throws STRATAKV_UNKNOWN_STORE, and any `PdHttpClient` error
    */
   async findStore(idOrAddress: string): Promise<PdStore> {
-    const stores = await this.#listStoresAfterElection()
+    const stores = await this.#retryDuringElection(() => this.#listStores())
     const found = stores.find(({ store }) => String(store.id) === idOrAddress || store.address === idOrAddress)
     if (found === undefined) throw unknownStoreError(idOrAddress, stores)
     return found
@@ -81,9 +81,8 @@ export class StoreDrainer {
         'STRATAKV_UNDRAINABLE_STORE',
         `store ${id} is ${state_name}: only a running store can be drained`,
       )
-    const otherCount = (await this.#listStores()).filter(
-      ({ store }) => store.id !== id && store.state_name === 'Up',
-    ).length
+    const stores = await this.#retryDuringElection(() => this.#listStores())
+    const otherCount = stores.filter(({ store }) => store.id !== id && store.state_name === 'Up').length
     if (otherCount < minOtherStores) {
       const others = otherCount === 0 ? 'no other store is' : 'only one other store is'
       throw new CommandError(
@@ -91,15 +90,17 @@ export class StoreDrainer {
         `${others} running: regions would lose quorum without store ${id}. Start more stores first`,
       )
     }
-    if (getStoreDrain(target) === undefined && (await this.#drainClient.isEvicted(id))) return 'already-evicted'
-    await this.#drainClient.begin(target, durationSeconds, Math.floor(this.#deps.clock.unixMs() / 1000))
+    const isEvicted = () => this.#retryDuringElection(() => this.#drainClient.isEvicted(id))
+    if (getStoreDrain(target) === undefined && (await isEvicted())) return 'already-evicted'
+    const nowSeconds = Math.floor(this.#deps.clock.unixMs() / 1000)
+    await this.#retryDuringElection(() => this.#drainClient.begin(target, durationSeconds, nowSeconds))
     return 'drained'
   }
 
   /** Ends the drain. Returns false if the store had no active drain. */
   async end({ store }: PdStore): Promise<boolean> {
-    if (getStoreDrain(await this.#getStore(store.id)) === undefined) return false
-    await this.#drainClient.end(store.id)
+    if (getStoreDrain(await this.#retryDuringElection(() => this.#getStore(store.id))) === undefined) return false
+    await this.#retryDuringElection(() => this.#drainClient.end(store.id))
     return true
   }
 
@@ -152,8 +153,11 @@ export class StoreDrainer {
     const lost = voters.filter((each) => cluster.membersOf(stopping).includes(each) || !cluster.isMemberHealthy(each))
     const remaining = voters.filter((each) => !lost.includes(each))
     if (remaining.length * 2 <= voters.length) {
-      const names = lost.filter((each) => each !== own).map(({ name }) => name)
-      return `PD would lose its quorum without the member ${own.name}. Down, behind or drained: ${names.join(', ')}`
+      const neighbors = cluster.membersOf(cluster.nodeOf(id))
+      const names = lost
+        .filter((each) => each !== own)
+        .map((each) => (neighbors.includes(each) ? `${each.name} (stops with this machine)` : each.name))
+      return `PD would lose its quorum without the member ${own.name}. Unavailable: ${names.join(', ')}`
     }
 
     if (!own.is_leader) return undefined
@@ -220,15 +224,18 @@ export class StoreDrainer {
     })
   }
 
-  /** The restart of a node can cause an election in PD, just before `--until-back` runs. */
-  async #listStoresAfterElection(): Promise<readonly PdStore[]> {
+  /**
+   * Retries an idempotent request for `maxElectionMs` while PD responds with a server error. Drains and restarts move
+   * PD's leader. Meanwhile a member responds with 503 if it knows no leader, and with 500 if it knows an outdated one.
+   */
+  async #retryDuringElection<T>(request: () => Promise<T>): Promise<T> {
     const { clock } = this.#deps
     const deadline = clock.now() + maxElectionMs
     for (;;) {
       try {
-        return await this.#listStores()
+        return await request()
       } catch (error) {
-        if (!(error instanceof PdHttpStatusError && error.status === 503) || clock.now() >= deadline) throw error
+        if (!(error instanceof PdHttpStatusError && error.status >= 500) || clock.now() >= deadline) throw error
       }
       await sleep(clock, pollIntervalMs)
     }
