@@ -1,5 +1,6 @@
 import { drainLabelKey, removedStoreRecords } from '@stratakv/cluster-records'
 import type { BootstrapOutcome, Clock, Region, StoreId, StoreLabel, StoreMeta, Timestamp } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { labelValue, type PdConfig } from '@stratakv/pd-scheduler'
 import {
   countLocations,
@@ -34,11 +35,17 @@ import type { ServingTime } from './serving-time.ts'
 import {
   canHoldVoters,
   defaultStoreSettings,
+  isStoreReachable,
   mergeLabels,
   type StoreRecord,
   type StoreSettings,
   StoresInfo,
 } from './stores.ts'
+
+/** The running operators. */
+interface Operators {
+  addsPeerTo(id: StoreId): boolean
+}
 
 export interface ClusterRegistryDeps {
   readonly metadata: Metadata
@@ -51,8 +58,6 @@ export interface ClusterRegistryDeps {
   readonly regions: RegionsInfo
   /** Resolves when the region cache is durable. */
   readonly flushRegions: () => Promise<void>
-  /** True if the store may have or get a replica that the region cache does not list. */
-  readonly mayHaveUnlistedPeers: (id: StoreId) => boolean
   /** Returns the current PD config. */
   readonly pdConfig: () => PdConfig
 }
@@ -66,6 +71,7 @@ export class ClusterRegistry {
   readonly #deps: ClusterRegistryDeps
   #bootstrapTimeMs: number | undefined
   #version: string | undefined
+  #operators: Operators | undefined
 
   constructor(deps: ClusterRegistryDeps) {
     const { values } = deps
@@ -230,7 +236,25 @@ export class ClusterRegistry {
       .all({ includeTombstones: false })
       .map(({ meta }) => meta)
       .filter((meta) => meta.state === 'offline' && this.#deps.regions.storeLoad(meta.id).regionCount === 0)
-      .filter(({ id }) => !this.#deps.mayHaveUnlistedPeers(id))
+      .filter(({ id }) => !this.#mayHaveUnlistedPeers(id))
+  }
+
+  /** Must be called before a store is removed. */
+  setOperators(operators: Operators): void {
+    this.#operators = operators
+  }
+
+  /**
+   * A tombstone is final, and tells the operator that the store's data can be deleted. The region cache alone does not
+   * justify that: it is saved late, so after a restart it can lack the latest peers until their leaders report.
+   */
+  #mayHaveUnlistedPeers(id: StoreId): boolean {
+    const { servingTime, regions } = this.#deps
+    const record = this.stores.get(id)!
+    const reportsPeers = isStoreReachable(record, servingTime.elapsedMs()) && (record.stats?.regionCount ?? 0) > 0
+    if (reportsPeers && !record.isDestroyed) return true
+    assert(this.#operators !== undefined, 'stores are removed only after the coordinator has been created')
+    return this.#operators.addsPeerTo(id) || !regions.isFullyReported
   }
 
   /** Tombstones without a removal record. A crash or a full etcd leaves them. */

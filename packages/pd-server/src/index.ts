@@ -87,11 +87,8 @@ export {
 export { openPlacementDriver } from './open-placement-driver.ts'
 export { logPdConfig } from './pd-config-log.ts'
 export { PdRequestError } from './pd-request-error.ts'
-export type {
-  EmbeddedPlacementDriver,
-  PlacementDriverDeps,
-  PlacementDriverOptions,
-} from './placement-driver.ts'
+export type { EmbeddedPlacementDriver } from './placement-driver.ts'
+export type { PlacementDriverDeps, PlacementDriverOptions } from './placement-driver-options.ts'
 export { ReplicationReporter, type ReplicationReporterDeps } from './replication-reporter.ts'
 export type { Coordinator } from './schedule/coordinator.ts'
 export type { HeartbeatStream, HeartbeatStreams } from './schedule/heartbeat-streams.ts'

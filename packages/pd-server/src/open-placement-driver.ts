@@ -8,12 +8,8 @@ import { MemberError } from './member/member-error.ts'
 import { MetadataStore } from './metadata-store.ts'
 import { withValidation } from './metadata-validation.ts'
 import { encodeDecimal, metadataKeys } from './persisted-values.ts'
-import {
-  defaultRewriteAfterBytes,
-  EmbeddedPlacementDriver,
-  type PlacementDriverDeps,
-  type PlacementDriverOptions,
-} from './placement-driver.ts'
+import { defaultRewriteAfterBytes, EmbeddedPlacementDriver } from './placement-driver.ts'
+import type { PlacementDriverDeps, PlacementDriverOptions } from './placement-driver-options.ts'
 
 /**
  * Opens a standalone PD in `directory`, creating a new cluster if the directory is empty. Resolves when PD is ready to

@@ -1,7 +1,8 @@
 import { AssertionError, StrataError, type Term } from '@stratakv/core'
 import { driverChecks } from '../cluster-problems.ts'
 import type { Metadata } from '../metadata.ts'
-import { EmbeddedPlacementDriver, type PlacementDriverDeps, type PlacementDriverOptions } from '../placement-driver.ts'
+import { EmbeddedPlacementDriver } from '../placement-driver.ts'
+import type { PlacementDriverDeps, PlacementDriverOptions } from '../placement-driver-options.ts'
 import type { MemberHealth } from './member-info.ts'
 
 /** Owns the PD instance for one leader term. */

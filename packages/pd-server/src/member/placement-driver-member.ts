@@ -18,12 +18,9 @@ import { resolvePdConfig } from '@stratakv/pd-scheduler/internal'
 import { defaultVersion } from '../cluster-version.ts'
 import { decodeEntry, type EntryJson } from '../etcd-entry.ts'
 import { metadataKeys, PersistedValues } from '../persisted-values.ts'
-import {
-  defaultRewriteAfterBytes,
-  type EmbeddedPlacementDriver,
-  type PlacementDriverDeps,
-  type PlacementDriverOptions,
-} from '../placement-driver.ts'
+import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
+import { defaultRewriteAfterBytes } from '../placement-driver.ts'
+import type { PlacementDriverDeps, PlacementDriverOptions } from '../placement-driver-options.ts'
 import { GroupDiscovery } from './group-discovery.ts'
 import { groupKeys } from './group-records.ts'
 import { createMemberInfo, ownJoinEntry, sortedJoinList } from './join-list.ts'

@@ -27,8 +27,6 @@ export interface RuleManagerDeps {
   readonly settings: PersistOptions
   /** Returns all stores except tombstones. */
   stores(): readonly StoreRecord[]
-  /** Called after a rule change that may affect regions from `startKey` onward. */
-  onChange(startKey: Uint8Array): void
 }
 
 /** The persisted marker for a removed default rule. */
@@ -64,6 +62,7 @@ export class RuleManager {
   #persisted: RuleSet
   #isDefaultRemoved: boolean
   #effective: EffectiveRules | undefined
+  #onChange: (startKey: Uint8Array) => void = () => {}
 
   /** @throws PD_METADATA_VALUE, PD_RULE_COVERAGE if the persisted rules are invalid */
   constructor(deps: RuleManagerDeps) {
@@ -77,6 +76,11 @@ export class RuleManager {
       groups: new Map(groups.map((group) => [group.id, group])),
     }
     this.#refresh()
+  }
+
+  /** Sets the function that is called after a rule change that may affect regions from `startKey` onward. @internal */
+  watch(onChange: (startKey: Uint8Array) => void): void {
+    this.#onChange = onChange
   }
 
   /** False if a user has removed the default rule. The options that the rule mirrors then have no effect. */
@@ -140,7 +144,7 @@ export class RuleManager {
     this.#persisted = { rules, groups: requested.groups }
     this.#isDefaultRemoved = isDefaultRemoved
     this.#effective = undefined
-    this.#deps.onChange(minStartKey(changed.flatMap((key) => [before.rules.get(key), rules.get(key)])))
+    this.#onChange(minStartKey(changed.flatMap((key) => [before.rules.get(key), rules.get(key)])))
   }
 
   /**

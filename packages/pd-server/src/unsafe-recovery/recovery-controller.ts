@@ -14,7 +14,6 @@ export interface UnsafeRecoveryDeps {
   readonly allocateIds: (count: number) => Promise<number>
   /** Durably puts the regions into the cache, even if it has newer versions from the failed stores. */
   readonly replaceRegions: (regions: readonly Region[]) => Promise<void>
-  readonly cancelOperators: () => void
 }
 
 export interface UnsafeRecoveryOptions {
@@ -68,9 +67,15 @@ export class UnsafeRecoveryController {
   #run: Run | undefined
   #output: RecoveryOutput[] = []
   #lastStep = 0n
+  #onStart = () => {}
 
   constructor(deps: UnsafeRecoveryDeps) {
     this.#deps = deps
+  }
+
+  /** Sets the function that is called when a recovery starts, unless it is a dry run. @internal */
+  watchStart(onStart: () => void): void {
+    this.#onStart = onStart
   }
 
   /** True while a recovery other than a dry run is in progress. Scheduling and splits are paused meanwhile. */
@@ -92,7 +97,7 @@ export class UnsafeRecoveryController {
     checkArgument('failedStores', failedStores, is.arrayOf(is.unsigned))
     checkArgument('options', options, optionsCheck)
 
-    const { clock, stores, cancelOperators } = this.#deps
+    const { clock, stores } = this.#deps
     if (this.isRunning) throw new PdRequestError('PD_UNSAFE_RECOVERY', 'unsafe recovery is running')
     if (failedStores.length === 0) throw new PdRequestError('PD_UNSAFE_RECOVERY', 'no store specified')
     const alive = stores().find(({ id, state }) => failedStores.includes(id) && state === 'reachable')
@@ -119,7 +124,7 @@ export class UnsafeRecoveryController {
     }
     this.#output = []
     this.#log({ info: `Unsafe recovery enters collect report stage: failed stores ${failedStores.join(', ')}` })
-    if (!options.isDryRun) cancelOperators()
+    if (!options.isDryRun) this.#onStart()
   }
 
   /** The progress log of the current or last recovery since this PD became the leader. */
