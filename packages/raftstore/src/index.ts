@@ -41,7 +41,7 @@ export type { LogGcOptions } from './replica/log-gc.ts'
 export type { MergeLimits } from './replica/merge-readiness.ts'
 export type { HibernationOptions, ReplicaOptions } from './replica/replica-options.ts'
 export type { ReplicaView } from './replica/replica-view.ts'
-export type { SnapshotCounts } from './snapshot/snapshot-manager.ts'
+export type { SnapshotCounts } from './snapshot/snapshots-in-flight.ts'
 export {
   decodeStoreApiVersion,
   decodeStoreIdent,

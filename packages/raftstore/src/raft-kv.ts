@@ -110,8 +110,7 @@ export class RaftKv implements Kv {
     const replica = this.#store.replicas.get(regionId)
     if (replica === undefined) return
     this.#queries.add(kind)
-    replica.queries ??= new QueryCounter()
-    replica.queries.add(kind)
+    replica.traffic.recordQuery(kind)
   }
 
   snapshot(context: KvContext, read?: ReplicaRead): MaybePromise<KvSnapshot> {
@@ -206,7 +205,7 @@ export class RaftKv implements Kv {
     }
 
     this.#diskSpace.recordWrite(writeBytes)
-    const sample = replica.keySampler?.nextRequest()
+    const sample = replica.traffic.keySampler?.nextRequest()
     if (sample !== undefined) for (const change of changes) if (change.type !== 'delete-range') sample.touch(change.key)
     // A request without an epoch uses the region's current epoch.
     const epoch = context.epoch ?? region.epoch
@@ -232,10 +231,9 @@ export class RaftKv implements Kv {
       (bytes, keys) => {
         this.#bytesRead += bytes
         this.#keysRead += keys
-        replica.bytesRead += bytes
-        replica.keysRead += keys
+        replica.traffic.recordRead(bytes, keys)
       },
-      replica.keySampler?.nextRequest(),
+      replica.traffic.keySampler?.nextRequest(),
     )
   }
 

@@ -1,6 +1,7 @@
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { ApplyScheduler } from '../src/store/apply-scheduler.ts'
+import { BlockedReads } from '../src/store/blocked-reads.ts'
 
 function startScheduler() {
   const clock = simulatedClock()
@@ -19,7 +20,13 @@ function startScheduler() {
     },
   }
   const scheduler = new ApplyScheduler(
-    { clock, applyLoop, schedule: (run) => scheduled.push(run), isPollScheduled: () => state.isPollScheduled },
+    {
+      clock,
+      applyLoop,
+      blockedReads: new BlockedReads(clock),
+      schedule: (run) => scheduled.push(run),
+      isPollScheduled: () => state.isPollScheduled,
+    },
     { applyDelayMs: 5 },
   )
   const runScheduled = () => {

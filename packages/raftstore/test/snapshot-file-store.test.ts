@@ -10,6 +10,7 @@ import { SnapshotAdmission } from '../src/snapshot/snapshot-admission.ts'
 import { SnapshotFileStore } from '../src/snapshot/snapshot-file-store.ts'
 import { SnapshotManager } from '../src/snapshot/snapshot-manager.ts'
 import { snapshotChunks } from '../src/snapshot/snapshot-source.ts'
+import { SnapshotsInFlight } from '../src/snapshot/snapshots-in-flight.ts'
 import { encodeSnapshotData } from '../src/wire/snapshot-codec.ts'
 import { anyPeerMessage } from './peer-messages.ts'
 import { wholeRegion } from './store-fixture.ts'
@@ -60,6 +61,7 @@ describe('a completely received snapshot', () => {
       {
         ...common,
         admission: new SnapshotAdmission({ ...common, diskSpace, logBytes: () => 0 }),
+        snapshotsInFlight: new SnapshotsInFlight(),
         onReplaced() {},
         logEngine: createMemoryRaftLog(),
         checksum,

@@ -38,16 +38,16 @@ function start({ timerDelayMs = 0, backlogBytes = 0 } = {}) {
     },
   }
 
-  const flowDeps = { clock, engine: {}, replicas: [follower], applyLoop: () => applyLoop }
+  const flowDeps = { clock, engine: {}, replicas: [follower] }
   const flow = new ReplicationFlow(flowDeps as unknown as ReplicationFlowDeps, {
     electionTimeoutMs,
     maxLogBytes: MiB(72),
   })
-  const deps = { clock: lateClock, writer, applyLoop, flow, canProbe: () => true, onStalled: () => state.stallCount++ }
+  const deps = { clock: lateClock, writer, applyLoop, flow, canProbe: () => true }
   const health = new StoreHealth(deps as unknown as StoreHealthDeps, { electionTimeoutMs, failureTimeoutMs: 2000 })
   const reports: object[] = []
-  health.onStatsChanged = () => reports.push(health.stats.take())
-  health.start([follower as unknown as Replica])
+  health.watchStats(() => reports.push(health.stats.take()))
+  health.start([follower as unknown as Replica], () => state.stallCount++)
 
   const run = (ms: number, disk: Partial<typeof fastDisk> = {}) => {
     state.disk = { ...fastDisk, ...disk }

@@ -172,7 +172,7 @@ describe.skipIf(whyNoMount())('a small disk', () => {
     let deletedCount = 0
     while (await deleteBatch(deletedCount).then(() => true, falseIfDiskFull)) deletedCount++
     expect(deletedCount).toBeGreaterThan(0)
-    await internalsOf(node.store).raftStore.reclaimAllDiskSpace()
+    await internalsOf(node.store).raftStore.reclaimer.reclaimAll()
     expect(internalsOf(node.store).raftStore.failure).toBeUndefined()
   })
 })

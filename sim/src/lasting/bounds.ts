@@ -75,7 +75,7 @@ export function backlogMs({ running, disk }: StoreMachine, regionId?: number): n
 /** The size of the puts that the store's current replicas have applied since it started. */
 export function addedBytes({ running }: StoreMachine): number {
   const replicas = running === undefined ? [] : [...internalsOf(running.node.store).raftStore.replicas.values()]
-  return replicas.reduce((sum, { bytesAdded }) => sum + bytesAdded, 0)
+  return replicas.reduce((sum, { traffic }) => sum + traffic.bytesAdded, 0)
 }
 
 export function hasUnappliedCommits({ running }: StoreMachine): boolean {

@@ -3,7 +3,8 @@ import type { ApplyRatePolicy, WriteRateLimiter } from '@stratakv/flow-control/i
 import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import { probeKey } from '../keys.ts'
 import type { SnapshotWriter } from '../snapshot/apply-snapshot.ts'
-import type { ApplyLoop, ApplyPacer } from '../store/apply-loop.ts'
+import type { SnapshotsInFlight } from '../snapshot/snapshots-in-flight.ts'
+import type { ApplyPacer } from '../store/apply-loop.ts'
 import type { RaftStoreDeps } from '../store/raft-store-options.ts'
 import type { ReplicaTable } from '../store/replica-table.ts'
 import { type DiskSample, sampleIntervalMs } from './disk-sample.ts'
@@ -15,9 +16,7 @@ export interface ReplicationFlowDeps extends Pick<RaftStoreDeps, 'applyRate'> {
   readonly engine: KvEngine
   readonly replicas: ReplicaTable
   readonly diskSpace: Pick<DiskSpaceGuard, 'isLow'>
-  readonly applyLoop: () => Pick<ApplyLoop, 'delayMs' | 'batchAgeMs'>
-  /** True while the store receives or applies a snapshot. */
-  readonly hasSnapshot: () => boolean
+  readonly snapshotsInFlight: Pick<SnapshotsInFlight, 'hasIncoming'>
   readonly onFailed: (error: Error) => void
 }
 
@@ -35,13 +34,12 @@ const minWindowBytes = KiB(256)
  * their decisions. Replicas send `limits` to their leaders, and the apply loop and snapshots keep to `waitMs`.
  */
 export class ReplicationFlow implements ApplyPacer, SnapshotWriter {
-  /** `storage.flow-control.enable`. A change takes effect with the next observation. */
-  isEnabled = true
   readonly #deps: ReplicationFlowDeps
   readonly #options: ReplicationFlowOptions
   readonly #policy: ReplicationPolicy
   readonly #ratePolicy: ApplyRatePolicy | undefined
   readonly #limiter: Pick<WriteRateLimiter, 'bytesPerSecond' | 'waitMs' | 'consume'>
+  #isEnabled = true
   #limits: ReplicationLimits | undefined
   #lagMs = 0
   /** These two cover the time since the last observation. */
@@ -61,6 +59,11 @@ export class ReplicationFlow implements ApplyPacer, SnapshotWriter {
     this.#limiter = deps.applyRate?.limiter ?? { bytesPerSecond: Number.POSITIVE_INFINITY, waitMs: 0, consume() {} }
   }
 
+  /** `storage.flow-control.enable`. A change takes effect with the next observation. */
+  setEnabled(isEnabled: boolean): void {
+    this.#isEnabled = isEnabled
+  }
+
   /** Set while the store is overloaded. */
   get limits(): ReplicationLimits | undefined {
     return this.#limits
@@ -68,7 +71,7 @@ export class ReplicationFlow implements ApplyPacer, SnapshotWriter {
 
   /** An overloaded store takes one snapshot at a time. */
   get defersSnapshots(): boolean {
-    return this.#limits !== undefined && this.#deps.hasSnapshot()
+    return this.#limits !== undefined && this.#deps.snapshotsInFlight.hasIncoming
   }
 
   /** How far the limits have left the slowest replica behind its leader; 0 without limits. */
@@ -81,13 +84,8 @@ export class ReplicationFlow implements ApplyPacer, SnapshotWriter {
     return this.#isCompacting
   }
 
-  /** How long the write in flight has been waiting for the engine. Pacing counts, because it stands in for a write stall. */
-  get engineLatencyMs(): number {
-    const applyLoop = this.#deps.applyLoop()
-    return Math.max(this.#snapshotDelayMs, this.waitMs > 0 ? applyLoop.delayMs() : applyLoop.batchAgeMs)
-  }
-
-  get #snapshotDelayMs(): number {
+  /** The age of the snapshot batch in flight; 0 if there is none. */
+  get snapshotDelayMs(): number {
     return this.#snapshotBatch === undefined ? 0 : this.#deps.clock.now() - this.#snapshotBatch.startedAt
   }
 
@@ -137,7 +135,7 @@ export class ReplicationFlow implements ApplyPacer, SnapshotWriter {
   }
 
   observe(sample: DiskSample): void {
-    const { diskSpace, hasSnapshot } = this.#deps
+    const { diskSpace, snapshotsInFlight } = this.#deps
     const { now } = sample
     const engineWaitMs = sample.engineLatencyMs - sample.loopWaitMs
     this.#engineWaitMs += (engineWaitMs - this.#engineWaitMs) / averagedObservations
@@ -148,16 +146,16 @@ export class ReplicationFlow implements ApplyPacer, SnapshotWriter {
     const limits = this.#policy.observe({
       now,
       appliedBytes: this.#appliedBytes,
-      delayMs: Math.max(sample.logDelayMs, applyDelayMs, this.#snapshotDelayMs),
+      delayMs: Math.max(sample.logDelayMs, applyDelayMs, this.snapshotDelayMs),
       backlog: () => this.#measureBacklog(),
     })
-    this.#limits = this.isEnabled ? limits : undefined
+    this.#limits = this.#isEnabled ? limits : undefined
     this.#observeEngine(now)
     this.#appliedBytes = 0
     this.#wasLimitReached = false
 
     const probeBytes = Math.min(this.#policy.probeBytes, this.#options.maxLogBytes / 8)
-    if (probeBytes > 0 && this.isEnabled && !diskSpace.isLow && !hasSnapshot())
+    if (probeBytes > 0 && this.#isEnabled && !diskSpace.isLow && !snapshotsInFlight.hasIncoming)
       this.#probe ??= this.#runProbe(probeBytes).catch(this.#deps.onFailed)
   }
 
@@ -178,7 +176,7 @@ export class ReplicationFlow implements ApplyPacer, SnapshotWriter {
       chargedBytes: this.#appliedBytes,
       wasLimitReached: this.#wasLimitReached || this.waitMs > 0,
     })
-    this.#limiter.bytesPerSecond = this.isEnabled ? bytesPerSecond : Number.POSITIVE_INFINITY
+    this.#limiter.bytesPerSecond = this.#isEnabled ? bytesPerSecond : Number.POSITIVE_INFINITY
   }
 
   #measureBacklog(): ReplicationBacklog {

@@ -28,8 +28,6 @@ export interface StoreHealthDeps {
   readonly flow: ReplicationFlow
   /** False while the store must not write to its log. */
   readonly canProbe: () => boolean
-  /** Called when the store enters the state `stalled`. */
-  readonly onStalled: () => void
 }
 
 export interface StoreHealthOptions {
@@ -54,8 +52,6 @@ const maxCatchUpMs = 60_000
 /** Samples a store's disk, and owns its {@link StoreState}. */
 export class StoreHealth {
   readonly stats = new DiskStats()
-  /** Called when PD should get `stats` without waiting for the next heartbeat. */
-  onStatsChanged = () => {}
   readonly #deps: StoreHealthDeps
   readonly #options: StoreHealthOptions
   #state: StoreState = 'catching-up'
@@ -67,18 +63,29 @@ export class StoreHealth {
   #isStalled = false
   #isStopping = false
   #timer: Timer | undefined
+  #onStalled = () => {}
+  #onStatsChanged = () => {}
 
   constructor(deps: StoreHealthDeps, options: StoreHealthOptions) {
     this.#deps = deps
     this.#options = options
   }
 
-  /** Must be called with the replicas that have been loaded. */
-  start(replicas: Iterable<Replica>): void {
+  /**
+   * @param replicas those that have been loaded
+   * @param onStalled called when the store enters the state `stalled`
+   */
+  start(replicas: Iterable<Replica>, onStalled: () => void): void {
     assert(this.#timer === undefined, 'a store starts only once')
     this.#startedAt = this.#deps.clock.now()
     this.#catchingUp = [...replicas]
+    this.#onStalled = onStalled
     this.#schedule()
+  }
+
+  /** `listener` is called when PD should get `stats` without waiting for the next heartbeat. It replaces an earlier one. */
+  watchStats(listener: () => void): void {
+    this.#onStatsChanged = listener
   }
 
   get state(): StoreState {
@@ -146,13 +153,14 @@ export class StoreHealth {
       pendingLogLatencyMs: writer.pendingLatencyMs,
       logDelayMs: writer.delayMs,
       engineDelayMs: applyLoop.batchAgeMs,
-      engineLatencyMs: flow.engineLatencyMs,
+      // Pacing counts as a wait for the engine, because it stands in for a write stall.
+      engineLatencyMs: Math.max(flow.snapshotDelayMs, flow.waitMs > 0 ? applyLoop.delayMs() : applyLoop.batchAgeMs),
       applyDelayMs: applyLoop.delayMs(),
     }
   }
 
   #observe(sample: DiskSample): void {
-    const { flow, writer, canProbe, onStalled } = this.#deps
+    const { flow, writer, canProbe } = this.#deps
     this.#lastApplyDelayMs = sample.applyDelayMs
     this.#usualLatencyMs += latencySmoothing * ((sample.logLatencyMs ?? this.#usualLatencyMs) - this.#usualLatencyMs)
     const slowness = (usualWritesPerStall * this.#usualLatencyMs) / this.#options.failureTimeoutMs
@@ -161,14 +169,14 @@ export class StoreHealth {
       Math.max(sample.logDelayMs / logStallFactor, sample.engineDelayMs / engineStallFactor) - sample.loopWaitMs
     const wasStalled = this.#isStalled
     this.#isStalled = stalledMs >= this.#options.failureTimeoutMs
-    if (this.#isStalled && !wasStalled) onStalled()
+    if (this.#isStalled && !wasStalled) this.#onStalled()
     flow.observe(sample)
 
     // An entry that flow control keeps at its leader waits for this disk too.
     const delayMs = Math.max(sample.applyDelayMs, flow.lagMs)
     const isMissedLog = delayMs > 0 && sample.now - this.#startedAt < maxCatchUpMs && !this.hasRejoined
     this.stats.add({ ...sample, applyDelayMs: isMissedLog ? 0 : delayMs }, flow.isCompacting)
-    if (this.stats.hasChanged) this.onStatsChanged()
+    if (this.stats.hasChanged) this.#onStatsChanged()
     if (this.stats.needsProbe && canProbe()) {
       writer.add([probeChange], () => {})
       writer.flush()

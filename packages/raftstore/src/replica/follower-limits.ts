@@ -10,7 +10,7 @@ import type { ReplicaOptions } from './replica-options.ts'
 export interface FollowerLimitsContext {
   readonly region: Region
   readonly meta: Peer
-  readonly bytesWritten: number
+  readonly traffic: { readonly bytesWritten: number }
   readonly node: Pick<AsyncReadyNode, 'progress' | 'limitReplication'>
   readonly log: Pick<PeerStorage, 'firstIndex' | 'lastIndex' | 'bytesBetween'>
   downPeers(downMs: number): DownPeer[]
@@ -64,7 +64,7 @@ export class FollowerLimits {
 
   onTick(): void {
     if (this.#limited.size === 0) return
-    this.#writtenBytes.push(this.#replica.bytesWritten)
+    this.#writtenBytes.push(this.#replica.traffic.bytesWritten)
     if (this.#writtenBytes.length > this.#timing.electionTicks) this.#writtenBytes.shift()
     this.#update()
   }
@@ -114,6 +114,6 @@ export class FollowerLimits {
     const { baseTickMs, electionTicks } = this.#timing
     const { length, 0: oldest } = this.#writtenBytes
     if (length < electionTicks) return Number.POSITIVE_INFINITY
-    return (1000 * (this.#replica.bytesWritten - oldest!)) / ((length - 1) * baseTickMs)
+    return (1000 * (this.#replica.traffic.bytesWritten - oldest!)) / ((length - 1) * baseTickMs)
   }
 }

@@ -40,8 +40,7 @@ export class ReadyCollector {
   #term: Term
   #isApplyingSnapshot = false
   #hasWrittenPeerId = false
-  /** Leader only: upper bound on the index of any snapshot that may still be in flight. */
-  sentSnapshotIndex: LogIndex = 0
+  #sentSnapshotIndex: LogIndex = 0
 
   /** `applied` is the replica's applied index when it was opened. */
   constructor(replica: ReadyContext, applied: LogIndex, deps: ReadyCollectorDeps) {
@@ -59,6 +58,11 @@ export class ReadyCollector {
   /** Index of the last entry handed to the apply loop. It may not be applied yet. */
   get applyingIndex(): LogIndex {
     return this.#applyingIndex
+  }
+
+  /** Leader only: upper bound on the index of any snapshot that may still be in flight. */
+  get sentSnapshotIndex(): LogIndex {
+    return this.#sentSnapshotIndex
   }
 
   /** True while a Raft snapshot is being applied. */
@@ -85,7 +89,7 @@ export class ReadyCollector {
     const ready = node.ready()
     // A snapshot sent by an earlier leader may still be in flight. Its index is unknown, so use the new leader's last
     // index as the upper bound.
-    if (ready.softState?.role === 'leader') this.sentSnapshotIndex = log.lastIndex()
+    if (ready.softState?.role === 'leader') this.#sentSnapshotIndex = log.lastIndex()
     if (ready.softState !== undefined || node.term !== this.#term) onRoleChange(node.role)
     this.#term = node.term
     for (const { index, context } of ready.readStates) reads.onReadIndex(context, index)
@@ -152,7 +156,7 @@ export class ReadyCollector {
       // The receiver was just removed, or is not known to this replica yet.
       if (to === undefined) continue
       if (message.snapshot !== undefined)
-        this.sentSnapshotIndex = Math.max(this.sentSnapshotIndex, message.snapshot.index)
+        this.#sentSnapshotIndex = Math.max(this.#sentSnapshotIndex, message.snapshot.index)
       if (message.type === 'timeout-now') this.#deps.reads.revokeLease(message.term)
       peerMessages.push(toPeerMessage(message, this.#replica, to, status))
     }

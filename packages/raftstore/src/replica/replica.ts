@@ -16,6 +16,7 @@ import {
   type UnknownOutcomeReason,
   type WriteStage,
 } from '@stratakv/core'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 import { type AsyncReadyNode, type HardState, type Message, RaftError, type RaftRole, VoteHold } from '@stratakv/raft'
 import type { AppliedEntry, ApplyDelegate } from '../apply/apply-entry.ts'
 import { confStateOfRegion, peerChangeError } from '../apply/change-peers.ts'
@@ -23,8 +24,6 @@ import type { RegionCommand } from '../command/region-command.ts'
 import { outdatedDirectoryError } from '../errors.ts'
 import { type PeerMessage, type PeerStatus, unknownStatus } from '../peer-message.ts'
 import type { ApplyState, LogPosition, MergeState, RegionState } from '../region-state.ts'
-import type { KeySampler } from '../worker/key-sampler.ts'
-import type { QueryCounter } from '../worker/query-counter.ts'
 import { maxApplyLagMs } from './apply-lag.ts'
 import { checkCommand, isForwardable } from './command-checks.ts'
 import { createRaftNode } from './create-raft-node.ts'
@@ -36,9 +35,11 @@ import { PeerStorage } from './peer-storage.ts'
 import { PeerTracker } from './peer-tracker.ts'
 import { Proposer } from './proposer.ts'
 import { ReadyCollector } from './ready-collector.ts'
+import { RegionTraffic } from './region-traffic.ts'
 import { ReplicaHibernation } from './replica-hibernation.ts'
 import type { ElectionCause, ReplicaDeps, ReplicaOptions, ReplicaReady } from './replica-options.ts'
 import { ReplicaReads } from './replica-reads.ts'
+import { RoleTracker } from './role-tracker.ts'
 import { StatusReporter } from './status-reporter.ts'
 import { Waiters } from './waiters.ts'
 
@@ -55,69 +56,39 @@ export class Replica {
   // - stopped: it was removed, or its store has stopped. This state is final, and `collect` returns nothing in it.
   //
   // Invariants:
-  // - `#state` is never ahead of `applyTarget.state`.
-  // - `#leaderTerm` is set exactly while `#role` is leader. `#role` lags behind that of `node` until the next `collect`.
+  // - `#state` is never ahead of `applyTarget.state`, and follows the log without gaps.
+  // - Only a replica that has data applies entries, and a snapshot is applied only in the state for that.
+  // - After `collect` has returned a Ready, the store has seen the role of `node`, and a leader's term.
 
-  readonly #meta: Peer
   readonly log: PeerStorage
   readonly node: AsyncReadyNode
-  /** The region's state after the last applied entry. This is the state that reads see. */
-  #state: RegionState
+  readonly voteHold: VoteHold
   /** The apply loop's view of this replica. It holds the region's state after the last staged entry. */
   readonly applyTarget: ApplyDelegate
-  readonly #readyCollector: ReadyCollector
-  readonly #deps: ReplicaDeps
-  readonly #proposer: Proposer
-  readonly #handover: Handover
   readonly peerTracker: PeerTracker
   readonly followers: Followers
-  /** Set by the store. See `PeerStatus.isLogTooLong`. */
-  isLogTooLong = false
   readonly status: StatusReporter
   readonly reads: ReplicaReads
   readonly hibernation: ReplicaHibernation
-  #leaderTerm: Term | undefined
-  /** When this replica last became leader. */
-  #leaderSince: Instant = 0
+  readonly traffic: Readonly<RegionTraffic> = new RegionTraffic()
+  readonly #meta: Peer
+  readonly #deps: ReplicaDeps
+  readonly #roles: RoleTracker
+  readonly #proposer: Proposer
+  readonly #readyCollector: ReadyCollector
+  readonly #handover: Handover
+  readonly #logGc: RaftLogGc
+  readonly #leadershipWaiters = new Waiters()
+
+  /** The region's state after the last applied entry. This is the state that reads see. */
+  #state: RegionState
+  #stopped: RegionError | undefined
+  #needsSnapshot: boolean
+  #snapshotEpoch: RegionEpoch | undefined
+  #knownMergedInto: Region | undefined
+  #isForceLeader = false
   /** Set while this leader cannot serve reads: the index that a follower must have applied to replace it. */
   #successorIndex: LogIndex | undefined
-  /** Total bytes of the writes applied since the replica was opened. */
-  bytesWritten = 0
-  keysWritten = 0
-  /** Only puts, without locks. */
-  bytesAdded = 0
-  /** Only puts in the write column family. */
-  keysAdded = 0
-  /** An estimate, without locks. */
-  keysDeleted = 0
-  /** Total bytes read from this replica since it was opened. */
-  bytesRead = 0
-  keysRead = 0
-  /** Client requests since the replica was opened. Created at the first request. */
-  queries: QueryCounter | undefined
-  /** Set while the region is busy enough for a load-based split. */
-  keySampler: KeySampler | undefined
-  readonly #leadershipWaiters = new Waiters()
-  #stopped: RegionError | undefined
-  #role: RaftRole = 'follower'
-  /**
-   * The merge target, if another store has reported that this region was merged. This replica has not applied the
-   * merge.
-   */
-  knownMergedInto: Region | undefined
-  /**
-   * The region's epoch in the last Raft snapshot applied to this replica. The replica may have skipped entries that
-   * the snapshot covers.
-   */
-  snapshotEpoch: RegionEpoch | undefined
-  readonly #logGc: RaftLogGc
-  readonly voteHold: VoteHold
-  /** The term of the last Ready, and when the replica was opened or moved to that term. */
-  #lastTerm: { readonly term: Term; readonly startedAt: Instant }
-  /** What has started the replica's last campaign, until the region has a leader. */
-  #electionCause: ElectionCause = 'timeout'
-  #needsSnapshot: boolean
-  #isForceLeader = false
   /**
    * A `timeout-now` message that Raft ignored because a conf change was not yet applied. It is stepped again once
    * `index` is applied, because the leader rejects writes until the transfer ends.
@@ -133,27 +104,12 @@ export class Replica {
     this.#meta = meta
     this.#needsSnapshot = needsSnapshot
     this.#state = { region, progress, merging }
-    this.snapshotEpoch = snapshotEpoch
-    this.applyTarget = {
-      state: this.#state,
-      isMerged: false,
-      onStaged: (entries) => this.#proposer.onStaged(entries),
-      getProposedCommand: (position) => this.#proposer.commandAt(position),
-      onApplied: deps.onApplied,
-    }
+    this.#snapshotEpoch = snapshotEpoch
     this.#deps = deps
-
-    this.peerTracker = new PeerTracker(this, deps)
-    const electionTimeoutMs = options.electionTicks * options.baseTickMs
-    this.followers = new Followers(this, () => deps.diskSpace.usage, deps.detector, options)
-    this.status = new StatusReporter(this, deps)
-    this.#logGc = new RaftLogGc(this, electionTimeoutMs)
-    this.hibernation = new ReplicaHibernation(this, deps, options)
 
     const confState = confStateOfRegion(region)
     this.voteHold = new VoteHold(deps.clock)
     this.voteHold.extend(deps.leases.startupHold)
-    this.#lastTerm = { term: hardState.term, startedAt: deps.clock.now() }
     this.log = new PeerStorage(
       { hardState, confState, truncated: progress.truncated, entries },
       {
@@ -174,12 +130,27 @@ export class Replica {
       options,
     )
 
+    this.#roles = new RoleTracker(this.node, deps)
+
     const { clock, confChangeCodec, commitLatencyHistogram: commitLatencies } = deps
     const checkProposal = (command: RegionCommand) => this.#checkProposal(command)
     this.#proposer = new Proposer(
       { node: this.node, clock, confChangeCodec, regionId: region.id, commitLatencies, checkProposal },
       options,
     )
+    this.applyTarget = {
+      state: this.#state,
+      isMerged: false,
+      onStaged: (entries) => this.#proposer.onStaged(entries),
+      getProposedCommand: (position) => this.#proposer.commandAt(position),
+      onApplied: deps.onApplied,
+    }
+
+    this.peerTracker = new PeerTracker(this, deps)
+    this.followers = new Followers(this, () => deps.diskSpace.usage, deps.detector, options)
+    this.status = new StatusReporter(this, deps)
+    this.#logGc = new RaftLogGc(this, options.electionTicks * options.baseTickMs)
+    this.hibernation = new ReplicaHibernation(this, deps, options)
     this.reads = new ReplicaReads(this, this.#proposer, deps, options)
     this.#readyCollector = new ReadyCollector(this, progress.applied.index, {
       reads: this.reads,
@@ -233,6 +204,26 @@ export class Replica {
     return this.#state.merging
   }
 
+  /**
+   * The merge target, if another store has reported that this region was merged. This replica has not applied the
+   * merge.
+   */
+  get knownMergedInto(): Region | undefined {
+    return this.#knownMergedInto
+  }
+
+  recordMergedInto(target: Region | undefined): void {
+    this.#knownMergedInto = target
+  }
+
+  /**
+   * The region's epoch in the last Raft snapshot applied to this replica. The replica may have skipped entries that
+   * the snapshot covers.
+   */
+  get snapshotEpoch(): RegionEpoch | undefined {
+    return this.#snapshotEpoch
+  }
+
   /** The applied and truncated positions of the log. */
   get progress(): ApplyState {
     return this.#state.progress
@@ -254,7 +245,7 @@ export class Replica {
 
   /** The term in which this replica is the leader, as reported to the store's observers; otherwise `undefined`. */
   get leaderTerm(): Term | undefined {
-    return this.#leaderTerm
+    return this.#roles.leaderTerm
   }
 
   get term(): Term {
@@ -263,7 +254,7 @@ export class Replica {
 
   /** When the replica was opened, or moved to its current term. */
   get termStartedAt(): Instant {
-    return this.term === this.#lastTerm.term ? this.#lastTerm.startedAt : this.#deps.clock.now()
+    return this.#roles.termStartedAt
   }
 
   get leader(): Peer | undefined {
@@ -297,7 +288,7 @@ export class Replica {
     const { clock, health } = this.#deps
     const isBacklogged = this.hasAppliedCurrentTerm
       ? health.isStuck(this.applyTarget)
-      : clock.now() - this.#leaderSince > maxApplyLagMs
+      : clock.now() - this.#roles.leaderSince > maxApplyLagMs
     if (!isBacklogged || this.#isForceLeader || this.#handover.isActive) {
       this.#successorIndex = undefined
       return
@@ -355,7 +346,7 @@ export class Replica {
       if (!(error instanceof RaftError && error.code === 'RAFT_PROPOSAL_DROPPED')) throw error
     }
 
-    if (message.type === 'timeout-now') this.#electionCause = 'transfer'
+    if (message.type === 'timeout-now') this.#roles.onCampaign('transfer')
     if (message.type === 'timeout-now' && this.node.role === 'follower') {
       const index = this.node.status.committed
       if (index > this.progress.applied.index) this.#deferredTransfer = { message, index }
@@ -396,7 +387,7 @@ export class Replica {
 
   /** Starts an election, unless the replica holds its vote. */
   campaign(cause: ElectionCause = 'failover'): void {
-    this.#electionCause = cause
+    this.#roles.onCampaign(cause)
     this.hibernation.onActivity()
     this.node.campaign()
     this.#deps.notifyReady()
@@ -488,7 +479,7 @@ export class Replica {
   /** Leader only: the peers that have sent nothing for `downMs`. */
   downPeers(downMs: number): DownPeer[] {
     return this.peerTracker.downPeers(downMs, (id) =>
-      Math.max(this.#leaderSince, this.hibernation.expectsMessagesSince(id)),
+      Math.max(this.#roles.leaderSince, this.hibernation.expectsMessagesSince(id)),
     )
   }
 
@@ -560,7 +551,14 @@ export class Replica {
     if (this.#stopped !== undefined) return undefined
     this.flushProposals()
     this.reads.flush()
-    return this.#readyCollector.collect(() => this.isIdle)
+    const ready = this.#readyCollector.collect(() => this.isIdle)
+    if (checksInvariants && ready !== undefined) this.#assertRoleSeen()
+    return ready
+  }
+
+  #assertRoleSeen(): void {
+    assert(this.#roles.role === this.node.role, 'the store has seen the role of the Raft node')
+    assert(this.leaderTerm === (this.isLeader ? this.term : undefined), 'the store has seen the term of a leader')
   }
 
   get hardState(): HardState {
@@ -591,8 +589,9 @@ export class Replica {
 
   /** Must be called when a snapshot is applied and durable, and before `markDurable`. */
   onSnapshotApplied(region: Region, position: LogPosition): void {
+    assert(this.isApplyingSnapshot, 'a snapshot is applied only after a Ready has returned it')
     this.#state = { region, progress: { applied: position, truncated: position }, merging: undefined }
-    this.snapshotEpoch = region.epoch
+    this.#snapshotEpoch = region.epoch
     this.#needsSnapshot = false
     this.applyTarget.state = this.#state
     this.#readyCollector.onSnapshotApplied(position.index)
@@ -608,18 +607,17 @@ export class Replica {
 
   /** Must be called, in log order, when entries have been applied to the engine. */
   onApplied(entries: readonly AppliedEntry[]): void {
+    assert(this.hasData, 'only a replica that has data applies entries')
     for (const entry of entries) {
       const { progress } = entry.stateAfter
+      assert(progress.applied.index === this.progress.applied.index + 1, 'entries are applied in order, without gaps')
       if (entry.effect?.type === 'change-peers') {
         this.reads.onConfChange()
         this.node.applyConfChange(entry.effect.change)
       }
       if (entry.effect?.type === 'compact-log') this.log.compactTo(entry.effect.truncated)
       this.#state = entry.stateAfter
-      this.bytesWritten += entry.bytesWritten
-      this.keysWritten += entry.keysWritten
-      this.bytesAdded += entry.bytesAdded
-      this.keysAdded += entry.keysAdded
+      this.traffic.recordApplied(entry)
 
       const proposal = this.#proposer.takeApplied(progress.applied)
       if (proposal === undefined) continue
@@ -629,6 +627,7 @@ export class Replica {
     }
 
     const { index } = this.#state.progress.applied
+    assert(index <= this.applyTarget.state.progress.applied.index, 'an entry is staged before it is applied')
     this.node.appliedTo(index)
     if (this.#deferredTransfer !== undefined && index >= this.#deferredTransfer.index) {
       this.node.step(this.#deferredTransfer.message)
@@ -664,15 +663,10 @@ export class Replica {
   }
 
   #changeRole(role: RaftRole): void {
-    const previous = this.#role
-    this.#role = role
-    this.#lastTerm = { term: this.term, startedAt: this.termStartedAt }
-    if (role === 'leader' && previous !== 'leader') this.#deps.onElected(this.#electionCause)
-    if (this.node.leader !== 0) this.#electionCause = 'timeout'
+    const previous = this.#roles.role
+    this.#roles.update(role)
     this.reads.onLeaderChange()
     if (role === previous) return
-    this.#leaderTerm = role === 'leader' ? this.term : undefined
-    if (role === 'leader') this.#leaderSince = this.#deps.clock.now()
     this.#successorIndex = undefined
     this.followers.reset()
     if (role === 'leader' || previous === 'leader') this.#deps.onRoleChange(role === 'leader')

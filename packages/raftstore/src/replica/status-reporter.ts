@@ -16,7 +16,6 @@ export interface StatusContext extends SenderContext {
   readonly hasData: boolean
   readonly hasAppliedCurrentTerm: boolean
   readonly isApplyingSnapshot: boolean
-  readonly isLogTooLong: boolean
   readonly progress: ApplyState
   readonly log: PeerStorage
   readonly node: Pick<AsyncReadyNode, 'lastIndex' | 'status' | 'pendingSnapshot'>
@@ -26,17 +25,14 @@ type StatusDeps = Pick<ReplicaDeps, 'clock' | 'diskSpace' | 'applyQuota' | 'flow
 
 /** Computes the {@link PeerStatus} of a replica, and tells its leader at once when it can take more. */
 export class StatusReporter {
-  /**
-   * Set if the replica has missed a split, and so keeps a region that has no leader from getting its replica on this
-   * store. It then asks for its snapshot however overloaded the store is.
-   */
-  blocksElection = false
   readonly #replica: StatusContext
   readonly #deps: StatusDeps
   readonly #applyLag = new ApplyLag()
   #reported = unknownStatus
   /** True from a report with less than half of the window until the backlog is gone. Responses can overtake each other. */
   #wasWindowShort = false
+  #blocksElection = false
+  #isLogTooLong = false
 
   constructor(replica: StatusContext, deps: StatusDeps) {
     this.#replica = replica
@@ -46,13 +42,13 @@ export class StatusReporter {
   /** Returns what the replica says about itself in the messages that it is about to send. */
   report(): PeerStatus {
     const { diskSpace, flow, leases } = this.#deps
-    const { isLeader, isLogTooLong, progress } = this.#replica
+    const { isLeader, progress } = this.#replica
     this.#reported = {
       appliedIndex: progress.applied.index,
       isBehind: !isLeader && this.state !== 'current',
       acceptsEntries: isLeader || this.acceptsEntries,
       diskUsage: diskSpace.usage,
-      isLogTooLong,
+      isLogTooLong: this.#isLogTooLong,
       limits: isLeader || flow.limits === undefined ? undefined : this.#remainderOf(flow.limits),
       defersSnapshots: !isLeader && (flow.defersSnapshots || this.#hasSnapshot),
       leaseMs: leases.statedMs,
@@ -87,6 +83,19 @@ export class StatusReporter {
     )
   }
 
+  /** See `PeerStatus.isLogTooLong`. */
+  setLogTooLong(isTooLong: boolean): void {
+    this.#isLogTooLong = isTooLong
+  }
+
+  /**
+   * Records that the replica has missed a split, and so keeps a region that has no leader from getting its replica on
+   * this store. Until it applies something, it then asks for its snapshot however overloaded the store is.
+   */
+  markBlocksElection(): void {
+    this.#blocksElection = true
+  }
+
   /** Must be called for each append and heartbeat. */
   onLeaderMessage({ appliedIndex = 0 }: PeerStatus): void {
     this.#applyLag.onLeaderMessage(appliedIndex, this.#replica.progress.applied.index, this.#deps.clock.now())
@@ -95,7 +104,7 @@ export class StatusReporter {
   /** Must be called when entries or a snapshot have been applied. */
   onApplied(applied: LogIndex): void {
     if (this.#applyLag.isAwaited(applied)) this.#applyLag.onApplied(applied, this.#deps.clock.now())
-    this.blocksElection = false
+    this.#blocksElection = false
     const { isBehind, acceptsEntries } = this.#reported
     const hasRecovered = acceptsEntries
       ? this.#wasWindowShort || (isBehind && this.state === 'current')
@@ -122,7 +131,7 @@ export class StatusReporter {
   #remainderOf(limits: ReplicationLimits): ReplicationLimits {
     const windowBytes = Math.max(0, limits.windowBytes - this.#backlogBytes)
     this.#wasWindowShort ||= windowBytes < limits.windowBytes / 2
-    const spareBytesPerSecond = this.blocksElection ? Number.MAX_SAFE_INTEGER : limits.spareBytesPerSecond
+    const spareBytesPerSecond = this.#blocksElection ? Number.MAX_SAFE_INTEGER : limits.spareBytesPerSecond
     return { windowBytes, bytesPerSecond: limits.bytesPerSecond, spareBytesPerSecond }
   }
 }

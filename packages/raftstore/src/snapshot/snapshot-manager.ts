@@ -6,12 +6,13 @@ import type { PeerMessage, PeerTransport } from '../peer-message.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaReady } from '../replica/replica-options.ts'
 import { decodeSnapshotData } from '../wire/snapshot-codec.ts'
-import { AcceptedSnapshots } from './accepted-snapshots.ts'
+import type { AcceptedSnapshots } from './accepted-snapshots.ts'
 import { type ApplySnapshotDeps, applySnapshot, type IncomingSnapshot, type ReplacedRegion } from './apply-snapshot.ts'
 import { OutgoingSnapshots } from './outgoing-snapshots.ts'
 import type { SnapshotAdmission } from './snapshot-admission.ts'
 import type { SnapshotKey } from './snapshot-file-store.ts'
 import { snapshotChunks } from './snapshot-source.ts'
+import type { SnapshotsInFlight } from './snapshots-in-flight.ts'
 
 /** The local replicas that overlap the key range of an incoming snapshot. */
 export interface SnapshotOverlaps {
@@ -26,6 +27,7 @@ export interface SnapshotManagerDeps extends ApplySnapshotDeps {
   readonly checksum: Checksum
   readonly transport: PeerTransport
   readonly admission: SnapshotAdmission
+  readonly snapshotsInFlight: SnapshotsInFlight
   /** Called when a snapshot has replaced a replica's earlier data, which has left tombstones in this range. */
   readonly onReplaced: (region: Region) => void
   readonly findOverlaps: (region: Region) => SnapshotOverlaps
@@ -35,14 +37,6 @@ export interface SnapshotManagerDeps extends ApplySnapshotDeps {
    */
   readonly predatesRemovedSource: (region: Region) => boolean
   readonly onFailed: (error: Error) => void
-}
-
-/** The number of Raft snapshots in each stage on a store. */
-export interface SnapshotCounts {
-  readonly sending: number
-  readonly receiving: number
-  /** Received, and waiting to be applied or being applied. */
-  readonly applying: number
 }
 
 export interface ApplySnapshotTask {
@@ -72,19 +66,16 @@ export class SnapshotManager {
   readonly #deps: SnapshotManagerDeps
   readonly #chunkBytes: number
   readonly #outgoing: OutgoingSnapshots
-  readonly #receiving = new Set<RegionId>()
-  readonly #accepted = new AcceptedSnapshots()
-  #sendingCount = 0
+  readonly #inFlight: SnapshotsInFlight
+  readonly #accepted: AcceptedSnapshots
   #applying: Promise<void> = Promise.resolve()
 
   constructor(deps: SnapshotManagerDeps, { chunkBytes }: SnapshotManagerOptions) {
     this.#deps = deps
     this.#chunkBytes = chunkBytes
     this.#outgoing = new OutgoingSnapshots(deps)
-  }
-
-  get counts(): SnapshotCounts {
-    return { sending: this.#sendingCount, receiving: this.#receiving.size, applying: this.#accepted.count }
+    this.#inFlight = deps.snapshotsInFlight
+    this.#accepted = deps.snapshotsInFlight.accepted
   }
 
   /** See {@link OutgoingSnapshots.request}. */
@@ -107,9 +98,9 @@ export class SnapshotManager {
     }
     const { region, engine, release } = acquired
     const chunks = snapshotChunks(engine, region, this.#deps.checksum, { chunkBytes: this.#chunkBytes })
-    this.#sendingCount++
+    this.#inFlight.onSendStarted()
     this.#deps.transport.sendSnapshot(message, chunks, (isAccepted) => {
-      this.#sendingCount--
+      this.#inFlight.onSendEnded()
       try {
         release(isAccepted)
         replica.reportSnapshot(to, isAccepted)
@@ -133,9 +124,8 @@ export class SnapshotManager {
       throw snapshotRejectedError(regionId, `the receiving peer ${to.id} is not among the snapshot's peers`)
     }
     this.#checkOverlap(region)
-    if (this.#receiving.has(regionId))
+    if (!this.#inFlight.startReceiving(regionId))
       throw snapshotRejectedError(regionId, 'another snapshot of the region is being received')
-    this.#receiving.add(regionId)
     try {
       const { snapshotFiles, admission } = this.#deps
       await snapshotFiles.receive(snapshotKeyOf(regionId, snapshot), region, admission.admit(region, chunks))
@@ -143,7 +133,7 @@ export class SnapshotManager {
       if (this.#deps.findOverlaps(region).blockers.length > 0) this.discard({ regionId, message })
       this.#checkOverlap(region)
     } finally {
-      this.#receiving.delete(regionId)
+      this.#inFlight.endReceiving(regionId)
     }
   }
 

@@ -1,13 +1,16 @@
 import type { Region, StoreId } from '@stratakv/core'
 import type { AppliedEntry, ApplyEffect } from '../apply/apply-entry.ts'
-import type { PeerMessage } from '../peer-message.ts'
+import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ConsistencyChecker } from './consistency-checker.ts'
+import type { Deletions } from './deletions.ts'
+import type { Inbox } from './inbox.ts'
 import type { LogCompactor } from './log-compactor.ts'
 import type { MergeDriver } from './merge-driver.ts'
 import type { RegionObservers } from './region-observers.ts'
 import type { ReplicaLifecycle } from './replica-lifecycle.ts'
 import type { ReplicaTable } from './replica-table.ts'
+import type { RunState } from './run-state.ts'
 
 export interface ApplyResultHandlerDeps {
   readonly storeId: StoreId
@@ -17,9 +20,10 @@ export interface ApplyResultHandlerDeps {
   readonly consistency: ConsistencyChecker
   readonly compactor: LogCompactor
   readonly observers: RegionObservers
-  readonly isStopped: () => boolean
-  /** Redelivers a message that arrived before its region was created. */
-  readonly receive: (message: PeerMessage) => void
+  readonly deletions: Deletions
+  readonly diskSpace: Pick<DiskSpaceGuard, 'isLow'>
+  readonly inbox: Pick<Inbox, 'add'>
+  readonly state: RunState
 }
 
 /**
@@ -35,14 +39,21 @@ export class ApplyResultHandler {
 
   /** Must be called when entries of the replica are in the engine. */
   onApplied(replica: Replica, entries: readonly AppliedEntry[]): void {
-    const { replicas, observers, lifecycle, storeId, isStopped } = this.#deps
+    const { state, diskSpace, deletions } = this.#deps
+    if (state.isClosed) return
+    this.#handleEntries(replica, entries)
+    if (diskSpace.isLow && entries.some(({ keysWritten }) => keysWritten > 0)) deletions.recordWrites(replica.region)
+  }
+
+  #handleEntries(replica: Replica, entries: readonly AppliedEntry[]): void {
+    const { replicas, observers, lifecycle, storeId, state } = this.#deps
     const { isLeader, region: previousRegion } = replica
     // Even if this replica is being removed, its splits and merges have already changed other regions and must be
     // handled.
     const isBeingRemoved = replicas.isInTransition(replica.regionId)
     if (isBeingRemoved) replica.onAppliedDuringRemoval(entries)
     else replica.onApplied(entries)
-    if (isStopped()) return
+    if (state.isStopped()) return
     const hasRegionChanged = previousRegion !== replica.region
     if (hasRegionChanged) replicas.invalidateOrder()
     const observesWrites = !isBeingRemoved && observers.observesWrites
@@ -56,7 +67,7 @@ export class ApplyResultHandler {
   }
 
   #handleEffect(replica: Replica, effect: ApplyEffect, region: Region, isLeader: boolean): void {
-    const { replicas, lifecycle, merges, consistency, compactor, observers, receive } = this.#deps
+    const { replicas, lifecycle, merges, consistency, compactor, observers, inbox } = this.#deps
     if (effect.type === 'compute-hash') consistency.compute(region, effect.index, effect.context)
     if (effect.type === 'verify-hash') consistency.verify(region.id, effect.index, effect.hash)
     if (effect.type === 'compact-log') compactor.add(replica.regionId, effect.truncated.index)
@@ -68,7 +79,7 @@ export class ApplyResultHandler {
     lifecycle.addSplitReplicas(region, effect.created, isLeader)
     for (const created of effect.created) {
       const vote = replicas.takePendingVote(created.id)
-      if (vote !== undefined) receive(vote)
+      if (vote !== undefined) inbox.add(vote)
     }
   }
 }

@@ -1,15 +1,11 @@
-import type { Clock, Instant, Timer } from '@stratakv/core'
+import type { Clock, Timer } from '@stratakv/core'
 import type { ApplyLoop } from './apply-loop.ts'
-
-/**
- * Early acknowledgement is disabled for this long after a read had to wait for the engine, because more reads are
- * likely.
- */
-const earlyAckPauseMs = 1000
+import type { BlockedReads } from './blocked-reads.ts'
 
 export interface ApplySchedulerDeps {
   readonly clock: Clock
   readonly applyLoop: Pick<ApplyLoop, 'hasUnflushedEntries' | 'isUrgent' | 'flush'>
+  readonly blockedReads: BlockedReads
   readonly schedule: (run: () => void) => void
   readonly isPollScheduled: () => boolean
 }
@@ -34,26 +30,17 @@ export class ApplyScheduler {
   readonly #delayMs: number
   #isScheduled = false
   #timer: Timer | undefined
-  #earlyAckPausedUntil: Instant = Number.NEGATIVE_INFINITY
 
   constructor(deps: ApplySchedulerDeps, { applyDelayMs }: ApplySchedulerOptions) {
     this.#deps = deps
     this.#delayMs = applyDelayMs
   }
 
-  /**
-   * True for `earlyAckPauseMs` after a read had to wait for the engine. Writes are not acknowledged early during that
-   * time.
-   */
-  get hasRecentBlockedReads(): boolean {
-    return this.#deps.clock.now() < this.#earlyAckPausedUntil
-  }
-
   /** Must be called at the end of each poll round. */
   onRoundEnd(): void {
-    const { clock, applyLoop, schedule, isPollScheduled } = this.#deps
+    const { clock, applyLoop, blockedReads, schedule, isPollScheduled } = this.#deps
     if (!applyLoop.hasUnflushedEntries || this.#isScheduled) return
-    if (!applyLoop.isUrgent && !this.hasRecentBlockedReads) {
+    if (!applyLoop.isUrgent && !blockedReads.isRecent) {
       this.#timer ??= clock.after(this.#delayMs, () => {
         this.#timer = undefined
         applyLoop.flush()
@@ -70,8 +57,8 @@ export class ApplyScheduler {
 
   /** Must be called when a read waits for staged entries to reach the engine. */
   onReadBlocked(): void {
-    const { clock, applyLoop } = this.#deps
-    this.#earlyAckPausedUntil = clock.now() + earlyAckPauseMs
+    const { blockedReads, applyLoop } = this.#deps
+    blockedReads.record()
     applyLoop.flush()
   }
 

@@ -1,13 +1,11 @@
-import type { QueryCounts, RegionId, RegionReadStats } from '@stratakv/core'
+import type { RegionId, RegionReadStats } from '@stratakv/core'
+import type { TrafficCounters } from '../replica/region-traffic.ts'
 import { queriesSince } from '../worker/query-counter.ts'
 
 /** The fields of a replica that {@link HotReadTracker} reads. */
 export interface ReadSource {
   readonly regionId: RegionId
-  /** Total bytes read since the replica was opened. */
-  readonly bytesRead: number
-  readonly keysRead: number
-  readonly queries?: { readonly counts: QueryCounts } | undefined
+  readonly traffic: Pick<TrafficCounters, 'bytesRead' | 'keysRead' | 'queries'>
 }
 
 // A region is reported if it reaches `minBytes` or `minKeys` in the 10 s between store heartbeats. At most
@@ -27,10 +25,11 @@ export class HotReadTracker {
   take(replicas: Iterable<ReadSource>): RegionReadStats[] {
     const hot: RegionReadStats[] = []
     for (const replica of replicas) {
-      const { regionId, bytesRead, keysRead } = replica
+      const { regionId, traffic } = replica
+      const { bytesRead, keysRead } = traffic
       const previous = this.#previous.get(replica) ?? { bytesRead: 0, keysRead: 0 }
       if (previous.keysRead === keysRead) continue
-      const queries = replica.queries?.counts
+      const queries = traffic.queries?.counts
       this.#previous.set(replica, { bytesRead, keysRead, ...(queries && { queries }) })
       const reads = {
         regionId,

@@ -1,12 +1,16 @@
 import type { StoreId } from '@stratakv/core'
+import type { LivenessMonitor } from '../health/liveness-monitor.ts'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'
 import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import { initialTerm } from '../state-records.ts'
 import type { Failover } from './failover.ts'
 import { createMergedMessage, createStalePeerResponse, createTombstoneMessage, routeMessage } from './message-route.ts'
+import type { PollQueue } from './poll-queue.ts'
 import type { ReplicaLifecycle } from './replica-lifecycle.ts'
 import type { ReplicaTable } from './replica-table.ts'
 import { findCreationBlocker } from './snapshot-overlaps.ts'
+import type { SplitReservations } from './split-reservations.ts'
+import type { UnsafeRecovery } from './unsafe-recovery.ts'
 
 export interface InboxDeps {
   readonly storeId: StoreId
@@ -15,6 +19,11 @@ export interface InboxDeps {
   readonly snapshots: SnapshotManager
   readonly transport: PeerTransport
   readonly failover: Pick<Failover, 'admit'>
+  readonly splits: Pick<SplitReservations, 'has'>
+  readonly recovery: Pick<UnsafeRecovery, 'failedStores'>
+  readonly liveness: Pick<LivenessMonitor, 'onMessage'>
+  readonly pollQueue: Pick<PollQueue, 'schedule'>
+  readonly isStopped: () => boolean
 }
 
 /**
@@ -35,8 +44,13 @@ export class Inbox {
     return this.#droppedCount
   }
 
+  /** Drops the message if the store has stopped, or if unsafe recovery has removed the sender. */
   add(message: PeerMessage): void {
+    const { isStopped, recovery, liveness, pollQueue } = this.#deps
+    if (isStopped() || recovery.failedStores.has(message.from.storeId)) return
+    liveness.onMessage(message)
     this.#queue.push(message)
+    pollQueue.schedule()
   }
 
   /** Handles the queued messages. Those that arrive meanwhile wait for the next call. */
@@ -48,7 +62,7 @@ export class Inbox {
   }
 
   #route(message: PeerMessage): void {
-    const { storeId, replicas, lifecycle, snapshots, transport, failover } = this.#deps
+    const { storeId, replicas, lifecycle, snapshots, transport, failover, splits } = this.#deps
     const replica = replicas.get(message.regionId)
     const isPaused = replica === undefined ? replicas.isInTransition(message.regionId) : snapshots.willReplace(replica)
     const isDeliverable = message.to.storeId === storeId && !isPaused
@@ -62,13 +76,13 @@ export class Inbox {
       }
     } else if (replica === undefined || route === 'drop') this.#droppedCount++
     else if (route === 'destroy') lifecycle.destroy(replica)
-    else if (route === 'record-merge') replica.knownMergedInto = message.mergedInto
+    else if (route === 'record-merge') replica.recordMergedInto(message.mergedInto)
     else if (route === 'send-tombstone') transport.send(createTombstoneMessage(replica, message))
     else if (!failover.admit(replica, message)) this.#droppedCount++
     else if (message.extra === 'stale-peer-response') replica.peerTracker.wakeUpLaterPeers(message.checkPeers ?? [])
     else if (message.extra !== undefined) replica.hibernation.onExtraMessage(message, message.extra)
     else if (message.message.type !== 'snapshot') replica.step(message)
-    else if (!lifecycle.isSplitPending(message.regionId) && snapshots.canStep(message)) {
+    else if (!splits.has(message.regionId) && snapshots.canStep(message)) {
       replica.step(message)
       snapshots.afterStep(message, replica.node.pendingSnapshot)
     } else snapshots.discard(message)
@@ -97,7 +111,7 @@ export class Inbox {
     const blocker = findCreationBlocker({ id: regionId, ...range }, replicas)
     // Every region begins with an election. A later one means that it has lost its leader, and maybe its quorum.
     if (blocker !== undefined && message.type === 'pre-vote' && message.term > initialTerm + 1)
-      blocker.status.blocksElection = true
+      blocker.status.markBlocksElection()
     return blocker === undefined
   }
 }

@@ -26,12 +26,19 @@ const lowSpaceFraction = 1 / 8
  */
 export class LogGcDriver {
   readonly #deps: LogGcDriverDeps
-  /** Can be replaced at any time. */
-  options: StoreLogGcOptions
+  #options: StoreLogGcOptions
 
   constructor(deps: LogGcDriverDeps, options: StoreLogGcOptions) {
     this.#deps = deps
-    this.options = options
+    this.#options = options
+  }
+
+  get options(): StoreLogGcOptions {
+    return this.#options
+  }
+
+  setOptions(options: StoreLogGcOptions): void {
+    this.#options = options
   }
 
   /** The periodic round. */
@@ -45,29 +52,29 @@ export class LogGcDriver {
         const lags = replica.peerTracker.otherPeersProgress.map(({ match }) => lastIndex - match)
         metrics.logLag.observe(Math.max(0, ...lags))
       }
-      replica.gcLog(this.options, 'routine')
+      replica.gcLog(this.#options, 'routine')
     }
   }
 
   /** Compacts what no follower needs from these regions' logs. */
   compact(regionIds: Iterable<RegionId>): void {
-    for (const id of regionIds) this.#deps.replicas.get(id)?.gcLog(this.options, 'eager')
+    for (const id of regionIds) this.#deps.replicas.get(id)?.gcLog(this.#options, 'eager')
   }
 
   /** Compacts the longest logs, without regard to lagging followers, until the others fit. Returns their regions. */
-  limitTotal(maxBytes = this.options.maxStoreBytes * (this.#deps.diskSpace.isLow ? lowSpaceFraction : 1)) {
+  limitTotal(maxBytes = this.#options.maxStoreBytes * (this.#deps.diskSpace.isLow ? lowSpaceFraction : 1)) {
     const replicas = [...this.#deps.replicas.values()]
     const forced = new Set<RegionId>()
     let totalBytes = replicas.reduce((sum, { log }) => sum + log.sizeBytes, 0)
-    for (const replica of replicas) replica.isLogTooLong = false
+    for (const replica of replicas) replica.status.setLogTooLong(false)
     if (totalBytes <= maxBytes) return forced
 
     for (const replica of replicas.sort((left, right) => right.log.sizeBytes - left.log.sizeBytes)) {
       if (totalBytes <= maxBytes) break
       totalBytes -= replica.log.sizeBytes
       forced.add(replica.regionId)
-      replica.isLogTooLong = true
-      replica.gcLog(this.options, 'forced')
+      replica.status.setLogTooLong(true)
+      replica.gcLog(this.#options, 'forced')
     }
     return forced
   }

@@ -1,15 +1,17 @@
-import type { RegionId } from '@stratakv/core'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaReady } from '../replica/replica-options.ts'
 import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import type { ApplyLoop } from './apply-loop.ts'
 import type { ApplyQuota } from './apply-quota.ts'
+import type { ApplyScheduler } from './apply-scheduler.ts'
 import type { Inbox } from './inbox.ts'
 import type { LogWriter } from './log-writer.ts'
+import type { PollQueue } from './poll-queue.ts'
 import type { RaftStoreMetrics } from './raft-store-metrics.ts'
 import type { ReplicaLifecycle } from './replica-lifecycle.ts'
 import type { ReplicaTable } from './replica-table.ts'
+import type { Ticker } from './ticker.ts'
 
 // The Ready loop, with asynchronous log I/O (TiKV components/raftstore/src/store/async_io). A poll round is
 // synchronous: it starts disk writes, but does not wait for them.
@@ -38,83 +40,36 @@ export interface RaftPollerDeps {
   readonly applyQuota: Pick<ApplyQuota, 'onReady'>
   readonly transport: PeerTransport
   readonly metrics: RaftStoreMetrics
-  /** Runs a function soon, but not synchronously. */
-  readonly schedule: (run: () => void) => void
+  readonly pollQueue: PollQueue
+  readonly ticker: Pick<Ticker, 'take'>
+  readonly applyScheduler: Pick<ApplyScheduler, 'onRoundEnd'>
   readonly isStopped: () => boolean
-  /** Consumes the due ticks. Returns a predicate that selects the regions to tick, or `undefined` if no tick is due. */
-  readonly takeTicks: () => ((id: RegionId) => boolean) | undefined
-  /** Called at the end of each poll round. */
-  readonly onRoundEnd: () => void
 }
 
-/** The store's poll loop. Messages, commands and ticks mark replicas as dirty, which schedules a poll round. */
+/** Runs the poll rounds that the store's `PollQueue` schedules. */
 export class RaftPoller {
   readonly #deps: RaftPollerDeps
-  readonly #dirty = new Set<Replica>()
-  /** Messages to be sent at the end of the round. */
-  #outbox: PeerMessage[] = []
-  #isTickDue = false
-  #isScheduled = false
 
   constructor(deps: RaftPollerDeps) {
     this.#deps = deps
   }
 
-  /** True if a poll round is scheduled. */
-  get isScheduled(): boolean {
-    return this.#isScheduled
-  }
-
-  /** Schedules a poll round. */
-  schedule(): void {
-    const { isStopped, schedule, writer, applyLoop } = this.#deps
-    if (this.#isScheduled || isStopped()) return
-    this.#isScheduled = true
-    schedule(() => {
-      this.#isScheduled = false
-      if (isStopped() || writer.isStalled) applyLoop.flush()
-      else this.#poll()
-    })
-  }
-
-  /** Polls the replica in the next round. */
-  markDirty(replica: Replica): void {
-    this.#dirty.add(replica)
-    this.schedule()
-  }
-
-  /** Stops polling the replica. */
-  remove(replica: Replica): void {
-    this.#dirty.delete(replica)
-  }
-
-  /** Sends a message at the end of the next round, after Raft's messages. */
-  enqueueMessage(message: PeerMessage): void {
-    this.#outbox.push(message)
-    this.schedule()
-  }
-
-  /**
-   * Ticks replicas in the next round. Missed ticks are not replayed, because a burst of ticks would make election
-   * timeouts expire too early.
-   */
-  tick(): void {
-    this.#isTickDue = true
-    this.schedule()
+  runRound(): void {
+    const { isStopped, writer, applyLoop } = this.#deps
+    if (isStopped() || writer.isStalled) applyLoop.flush()
+    else this.#poll()
   }
 
   #poll(): void {
-    const { replicas, inbox, snapshots, transport, writer, metrics, takeTicks, onRoundEnd } = this.#deps
+    const { replicas, inbox, snapshots, transport, writer, metrics, pollQueue, ticker, applyScheduler } = this.#deps
     inbox.deliver()
-    const isDue = this.#isTickDue ? takeTicks() : undefined
-    this.#isTickDue = false
+    const isDue = pollQueue.takeTick() ? ticker.take() : undefined
     if (isDue !== undefined) {
       const startedAt = metrics.now()
       replicas.forEachSelected(isDue, (replica) => replica.tick())
       metrics.recordPoll('tick', startedAt)
     }
-    const dirty = [...this.#dirty]
-    this.#dirty.clear()
+    const dirty = pollQueue.takeDirty()
     const startedAt = dirty.length > 0 ? metrics.now() : undefined
     for (const replica of dirty) {
       if (replicas.isInTransition(replica.regionId) || snapshots.willReplace(replica)) continue
@@ -122,9 +77,9 @@ export class RaftPoller {
       if (ready !== undefined) this.#handleReady(replica, ready)
     }
     if (startedAt !== undefined) metrics.recordPoll('ready', startedAt)
-    for (const message of this.#outbox.splice(0)) transport.send(message)
+    for (const message of pollQueue.takeMessages()) transport.send(message)
     writer.flush()
-    onRoundEnd()
+    applyScheduler.onRoundEnd()
   }
 
   #handleReady(replica: Replica, ready: ReplicaReady): void {

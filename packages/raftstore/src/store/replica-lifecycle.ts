@@ -1,7 +1,6 @@
 import {
   isPromise,
   type KvEngine,
-  type Peer,
   type RaftLogEngine,
   type Region,
   type RegionId,
@@ -18,7 +17,6 @@ import {
   createUninitializedState,
   findRemovedPeer,
   hardStateOf,
-  type LoadedReplica,
   loadReplica,
   loadSnapshotEpoch,
   replicaFromSplit,
@@ -28,11 +26,13 @@ import type { ElectionCause, ReplicaReady } from '../replica/replica-options.ts'
 import type { IncomingSnapshot } from '../snapshot/apply-snapshot.ts'
 import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import { decodePeerId, peerIdKey, type RegionRecord, raftStateKey } from '../state-records.ts'
-import type { ApplyLoop, MergeCandidate } from './apply-loop.ts'
+import type { ApplyLoop } from './apply-loop.ts'
 import type { LogWriter } from './log-writer.ts'
 import type { RegionObservers } from './region-observers.ts'
+import type { ReplicaFactory } from './replica-factory.ts'
 import { destroyReplica } from './replica-removal.ts'
 import type { ReplicaTable } from './replica-table.ts'
+import type { SplitReservations } from './split-reservations.ts'
 
 export interface ReplicaLifecycleDeps {
   readonly engine: KvEngine
@@ -42,12 +42,10 @@ export interface ReplicaLifecycleDeps {
   readonly applyLoop: ApplyLoop
   readonly writer: LogWriter
   readonly leases: Pick<LeasePolicy, 'legacyHold'>
-}
-
-export interface ReplicaLifecycleHost {
+  readonly splits: SplitReservations
   readonly storeId: StoreId
   readonly isStopped: () => boolean
-  readonly addReplica: (loaded: LoadedReplica, meta: Peer) => Replica
+  readonly factory: Pick<ReplicaFactory, 'add'>
   /** Called for a replica that should campaign as soon as its hold has ended. */
   readonly onCampaignHeld: (replica: Replica) => void
   /** Called when a replica has been stopped and must no longer be polled. */
@@ -70,24 +68,16 @@ export interface ReplicaLifecycleHost {
  */
 export class ReplicaLifecycle {
   readonly #deps: ReplicaLifecycleDeps
-  readonly #host: ReplicaLifecycleHost
-  /**
-   * New regions whose split is being written to the engine. `mustDestroy` is set if the peer was removed in the
-   * meantime.
-   */
-  readonly #pendingSplits = new Map<RegionId, { mustDestroy: boolean }>()
   /** The hard states that uninitialized replicas persisted before the store was opened. */
   readonly #uninitializedHardStates = new Map<RegionId, HardState>()
 
-  constructor(deps: ReplicaLifecycleDeps, host: ReplicaLifecycleHost) {
+  constructor(deps: ReplicaLifecycleDeps) {
     this.#deps = deps
-    this.#host = host
   }
 
   /** Loads the replicas and tombstones at startup. @throws RAFTSTORE_STATE_RECORD, RAFTSTORE_LOG_LOST */
   async load(records: readonly RegionRecord[]): Promise<void> {
-    const { engine, logEngine, replicas } = this.#deps
-    const { storeId } = this.#host
+    const { engine, logEngine, replicas, storeId } = this.#deps
     const removed: Replica[] = []
     for (const record of records) {
       const { state, region, merge } = record
@@ -98,7 +88,7 @@ export class ReplicaLifecycle {
         continue
       }
       const loaded = await loadReplica(engine, logEngine, record)
-      const replica = this.#host.addReplica(loaded, meta ?? findRemovedPeer(loaded, storeId))
+      const replica = this.#deps.factory.add(loaded, meta ?? findRemovedPeer(loaded, storeId))
       if (meta === undefined) removed.push(replica)
     }
 
@@ -118,31 +108,6 @@ export class ReplicaLifecycle {
   }
 
   /**
-   * Decides whether a split that is being applied creates this store's replica of the new region. Messages for the new
-   * region may have arrived before the split, so the peer may already be destroyed, replaced by a newer one, or
-   * initialized by a snapshot. The split must not overwrite that state. The split-off data then belongs to no region,
-   * and is deleted by the next snapshot of the range or at the next startup.
-   */
-  reserveSplit({ id, peers }: Region): boolean {
-    const { replicas } = this.#deps
-    const meta = peers.find(({ storeId }) => storeId === this.#host.storeId)
-    if (meta === undefined || replicas.isRemoved(id, meta)) return false
-    const existing = replicas.getIncludingInactive(id)
-    if (
-      existing !== undefined &&
-      (replicas.isInTransition(id) || existing.meta.id !== meta.id || existing.node.lastIndex > 0)
-    )
-      return false
-    this.#pendingSplits.set(id, { mustDestroy: false })
-    return true
-  }
-
-  /** True from `reserveSplit` until the split has created the replica. A snapshot must not initialize it meanwhile. */
-  isSplitPending(regionId: RegionId): boolean {
-    return this.#pendingSplits.has(regionId)
-  }
-
-  /**
    * Creates an uninitialized replica for a message. A snapshot later provides the replica's region metadata and data.
    * The peer may have voted before a restart, so its hard state is read first.
    */
@@ -150,9 +115,9 @@ export class ReplicaLifecycle {
     const { regionId, to } = message
     const finish = (hardState: HardState) => {
       // A split may have created the replica during the log engine read.
-      if (this.#host.isStopped() || this.#deps.replicas.getIncludingInactive(regionId) !== undefined) return
-      if (this.#pendingSplits.has(regionId)) return
-      const replica = this.#host.addReplica(createUninitializedState(regionId, hardState), to)
+      if (this.#deps.isStopped() || this.#deps.replicas.getIncludingInactive(regionId) !== undefined) return
+      if (this.#deps.splits.has(regionId)) return
+      const replica = this.#deps.factory.add(createUninitializedState(regionId, hardState), to)
       replica.step(message)
     }
     const record = this.#deps.logEngine.get(regionId, raftStateKey)
@@ -170,14 +135,14 @@ export class ReplicaLifecycle {
    */
   addSplitReplicas(region: Region, created: readonly Region[], shouldCampaign: boolean): void {
     const replicas = created.map((each) => this.#addSplitReplica(each))
-    this.#host.observers.notify((observer) => observer.onRegionChange?.({ type: 'split', region, created }))
+    this.#deps.observers.notify((observer) => observer.onRegionChange?.({ type: 'split', region, created }))
     for (const replica of replicas) {
       if (replica === undefined || isSoleVoter(replica.region, replica.meta)) continue
       // Only the parent leader's store campaigns at once. The others also wait out any lease of version 0.2.0, under which
       // that leader may read these keys until it has applied the split.
       if (!shouldCampaign) replica.voteHold.delayCampaign(this.#deps.leases.legacyHold)
       else if (replica.voteHold.allowsCampaign) replica.campaign('split')
-      else this.#host.onCampaignHeld(replica)
+      else this.#deps.onCampaignHeld(replica)
     }
     for (const { id } of created) this.#campaignIfSoleVoter(this.#deps.replicas.get(id), 'split')
   }
@@ -189,17 +154,16 @@ export class ReplicaLifecycle {
 
   /** Adds the replica of a region created by a split. Returns `undefined` if this store gets none. */
   #addSplitReplica(region: Region): Replica | undefined {
-    const reserved = this.#pendingSplits.get(region.id)
+    const reserved = this.#deps.splits.take(region.id)
     if (reserved === undefined) return undefined
-    this.#pendingSplits.delete(region.id)
-    const meta = region.peers.find(({ storeId }) => storeId === this.#host.storeId)!
+    const meta = region.peers.find(({ storeId }) => storeId === this.#deps.storeId)!
     // A message from a store that applied the split earlier may already have created an uninitialized replica, which
     // may have voted.
     const existing = this.#deps.replicas.getIncludingInactive(region.id)
     const hardState = existing?.hardState ?? this.#uninitializedHardStates.get(region.id)
     existing?.stop(new RegionNotFoundError(region.id), 'replica-gone')
-    if (existing !== undefined) this.#host.onRemoved(existing)
-    const replica = this.#host.addReplica(replicaFromSplit(region, hardState), meta)
+    if (existing !== undefined) this.#deps.onRemoved(existing)
+    const replica = this.#deps.factory.add(replicaFromSplit(region, hardState), meta)
     // It may also have backed a leader's lease.
     if (existing !== undefined) replica.voteHold.extend(existing.voteHold.endsAt)
     if (!reserved.mustDestroy) return replica
@@ -210,11 +174,7 @@ export class ReplicaLifecycle {
   /** Removes a replica and its data. */
   destroy(replica: Replica): void {
     const { regionId, meta } = replica
-    const reserved = this.#pendingSplits.get(regionId)
-    if (reserved !== undefined) {
-      reserved.mustDestroy = true
-      return
-    }
+    if (this.#deps.splits.deferRemoval(regionId)) return
     // The merge target already owns the data, and `finishMerge` is about to remove this replica.
     if (replica.applyTarget.isMerged) return
 
@@ -245,18 +205,11 @@ export class ReplicaLifecycle {
     if (!isMember && region.epoch.confVer > replica.region.epoch.confVer) this.destroy(replica)
   }
 
-  /** The local replica of a merge source. */
-  getMergeCandidate(regionId: RegionId): MergeCandidate | undefined {
-    const replica = this.#deps.replicas.get(regionId)
-    const entries: MergeCandidate['entries'] = (from, to) => replica!.log.entries(from, to, Number.POSITIVE_INFINITY)
-    return replica && { target: replica.applyTarget, entries }
-  }
-
   /**
    * Removes the replica of a merge source. In the engine, the source has already been merged into the region `target`.
    */
   finishMerge({ source, catchUpEntries }: ApplyEffect & { readonly type: 'commit-merge' }, target: Region): void {
-    const { observers } = this.#host
+    const { observers } = this.#deps
     for (const entry of catchUpEntries) {
       const { effect, stateAfter } = entry
       if (observers.observesWrites) observers.onApplied(entry)
@@ -301,7 +254,7 @@ export class ReplicaLifecycle {
         replicas.invalidateOrder()
         if (replica.stopped !== undefined) return
         const { region } = replica
-        this.#host.observers.notify((observer) => observer.onRegionChange?.({ type: 'snapshot', region }))
+        this.#deps.observers.notify((observer) => observer.onRegionChange?.({ type: 'snapshot', region }))
         const onDurable = () => replica.markDurable(ready.number)
         if (ready.changes.length === 0) return onDurable()
         writer.add(ready.changes, onDurable)
@@ -316,7 +269,7 @@ export class ReplicaLifecycle {
    * replica's unsent responses, which would acknowledge the snapshot.
    */
   #reopenWithoutData(replica: Replica, { region, position, hardState }: IncomingSnapshot): void {
-    if (this.#host.isStopped()) return
+    if (this.#deps.isStopped()) return
     if (replica.stopped !== undefined) {
       // The replica is being destroyed. Its tombstone must match the region state that the snapshot wrote.
       replica.onSnapshotApplied(region, position)
@@ -332,8 +285,8 @@ export class ReplicaLifecycle {
       hardState: { ...hardState, commit: position.index },
       entries: [],
     }
-    const reopened = this.#host.addReplica(loaded, replica.meta)
-    reopened.knownMergedInto = replica.knownMergedInto
+    const reopened = this.#deps.factory.add(loaded, replica.meta)
+    reopened.recordMergedInto(replica.knownMergedInto)
     reopened.voteHold.extend(replica.voteHold.endsAt)
   }
 
@@ -345,7 +298,7 @@ export class ReplicaLifecycle {
 
   #stop(replica: Replica): void {
     replica.stop(new RegionNotFoundError(replica.regionId), 'replica-gone')
-    this.#host.onRemoved(replica)
+    this.#deps.onRemoved(replica)
     this.#deps.snapshots.onReplicaRemoved(replica.regionId)
   }
 
@@ -359,7 +312,7 @@ export class ReplicaLifecycle {
   #startTransition(regionId: RegionId, run: Promise<void>): void {
     this.#deps.replicas.startTransition(
       regionId,
-      run.catch((error: Error) => this.#host.onFailed(error)),
+      run.catch((error: Error) => this.#deps.onFailed(error)),
     )
   }
 }

@@ -1,7 +1,7 @@
 import type { Clock, Instant, RegionId, Timer } from '@stratakv/core'
 import type { LogGcDriver } from './log-gc-driver.ts'
 import type { MergeDriver } from './merge-driver.ts'
-import type { RaftPoller } from './raft-poller.ts'
+import type { PollQueue } from './poll-queue.ts'
 import type { RaftStoreOptions } from './raft-store-options.ts'
 import type { ReplicaTable } from './replica-table.ts'
 import { TickSlots } from './tick-slots.ts'
@@ -9,7 +9,7 @@ import { TickSlots } from './tick-slots.ts'
 export interface TickerDeps {
   readonly clock: Clock
   readonly replicas: ReplicaTable
-  readonly poller: RaftPoller
+  readonly pollQueue: PollQueue
   readonly merges: MergeDriver
   readonly logGc: LogGcDriver
   readonly applyQuota: { update(): void }
@@ -37,11 +37,11 @@ export class Ticker {
   }
 
   scheduleNext(): void {
-    const { clock, isStopped, poller } = this.#deps
+    const { clock, isStopped, pollQueue } = this.#deps
     // Round up: a timer for a sub-millisecond remainder would fire again without time advancing.
     const waitMs = Math.max(0, Math.ceil(this.#slots.dueAt - clock.now()))
     this.#timer = clock.after(waitMs, () => {
-      if (!isStopped()) poller.tick()
+      if (!isStopped()) pollQueue.tick()
     })
   }
 

@@ -17,10 +17,11 @@ import { isJointRegion } from '../apply/change-peers.ts'
 import type { CommandBody, PeerConfChange } from '../command/region-command.ts'
 import { recoveryPlanError } from '../errors.ts'
 import { applyStateKey, regionStateKey } from '../keys.ts'
-import { type LoadedReplica, replicaFromSplit } from '../replica/load-replica.ts'
+import { replicaFromSplit } from '../replica/load-replica.ts'
 import type { Replica } from '../replica/replica.ts'
 import { deleteData } from '../snapshot/apply-snapshot.ts'
 import { encodeInitialApplyState, encodeRegionState } from '../state-records.ts'
+import type { ReplicaFactory } from './replica-factory.ts'
 import type { ReplicaLifecycle } from './replica-lifecycle.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
@@ -31,7 +32,7 @@ export interface UnsafeRecoveryDeps {
   readonly logEngine: RaftLogEngine
   readonly replicas: ReplicaTable
   readonly lifecycle: ReplicaLifecycle
-  readonly addReplica: (loaded: LoadedReplica, meta: Peer) => Replica
+  readonly factory: Pick<ReplicaFactory, 'add'>
   readonly isStopped: () => boolean
 }
 
@@ -50,20 +51,24 @@ const waitTimeoutMs = 60_000
  */
 export class UnsafeRecovery {
   readonly #deps: UnsafeRecoveryDeps
-  /**
-   * Stores whose messages are dropped for good. They may be only partitioned, and may have committed other entries at
-   * the indexes that a forced leader has used.
-   */
-  failedStores: ReadonlySet<StoreId> = new Set()
+  #failedStores: ReadonlySet<StoreId> = new Set()
 
   constructor(deps: UnsafeRecoveryDeps) {
     this.#deps = deps
   }
 
+  /**
+   * Stores whose messages are dropped for good. They may be only partitioned, and may have committed other entries at
+   * the indexes that a forced leader has used.
+   */
+  get failedStores(): ReadonlySet<StoreId> {
+    return this.#failedStores
+  }
+
   /** Must be called before the store receives messages. */
   async load(): Promise<void> {
     const record = await this.#deps.logEngine.get(0, failedStoresKey)
-    if (record !== undefined) this.failedStores = new Set(new TextDecoder().decode(record).split(',').map(Number))
+    if (record !== undefined) this.#failedStores = new Set(new TextDecoder().decode(record).split(',').map(Number))
   }
 
   /** See `RaftStore.recover`. */
@@ -94,8 +99,8 @@ export class UnsafeRecovery {
     const { logEngine, replicas, storeId } = this.#deps
     if (ids.includes(storeId)) throw recoveryPlanError(`it lists this store, ${storeId}, as failed`)
     if (ids.length === 0) return
-    this.failedStores = new Set([...this.failedStores, ...ids])
-    const value = new TextEncoder().encode([...this.failedStores].join(','))
+    this.#failedStores = new Set([...this.#failedStores, ...ids])
+    const value = new TextEncoder().encode([...this.#failedStores].join(','))
     await logEngine.write([{ type: 'put', regionId: 0, key: failedStoresKey, value }], { sync: true })
     // A hibernating region that still has a quorum must notice that its leader is gone.
     for (const replica of replicas.values()) for (const id of ids) replica.reportUnreachable(id)
@@ -137,13 +142,13 @@ export class UnsafeRecovery {
     if (isJointRegion(replica.region)) await change()
     if (replica.meta.role === 'learner') await change({ type: 'add-node', peer: { ...replica.meta, role: 'voter' } })
     for (const peer of replica.peerTracker.others) {
-      if (this.failedStores.has(peer.storeId) || peers.some(({ id }) => id === peer.id))
+      if (this.#failedStores.has(peer.storeId) || peers.some(({ id }) => id === peer.id))
         await change({ type: 'remove-node', peer })
     }
   }
 
   async #createRegion(region: Region): Promise<void> {
-    const { engine, replicas, storeId, addReplica } = this.#deps
+    const { engine, replicas, storeId, factory } = this.#deps
     const { id, peers } = region
     if (replicas.getIncludingInactive(id) !== undefined || replicas.tombstone(id) !== undefined) return
     if (peers.length !== 1 || peers[0]!.storeId !== storeId || peers[0]!.role !== 'voter')
@@ -158,7 +163,7 @@ export class UnsafeRecovery {
       ],
       { sync: true },
     )
-    if (!this.#deps.isStopped()) addReplica(replicaFromSplit(region, undefined), peers[0]!).campaign()
+    if (!this.#deps.isStopped()) factory.add(replicaFromSplit(region, undefined), peers[0]!).campaign()
   }
 
   /** Waits until every replica has applied the entries that are committed now. */

@@ -39,7 +39,7 @@ export class DiskMonitor {
       this.#reclaim(async () => {
         const { clock } = deps.store
         const deadline = clock.now() + maxReclaimMs
-        await deps.store.reclaimRecentWrites(() => this.#isClosed || clock.now() >= deadline)
+        await deps.store.reclaimer.reclaimRecentWrites(() => this.#isClosed || clock.now() >= deadline)
         await this.#measure()
       }),
     )
@@ -63,9 +63,11 @@ export class DiskMonitor {
     if (this.#isReclaiming) return
 
     this.#isReclaiming = true
-    void this.#reclaim(() => (diskSpaceGuard.isLow ? store.reclaimDiskSpace() : store.limitLogSpace())).then(() => {
-      this.#isReclaiming = false
-    })
+    void this.#reclaim(() => (diskSpaceGuard.isLow ? store.reclaimer.reclaim() : store.reclaimer.limitLogs())).then(
+      () => {
+        this.#isReclaiming = false
+      },
+    )
   }
 
   /** Waits for in-flight disk and engine operations. */

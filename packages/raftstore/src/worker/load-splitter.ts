@@ -1,4 +1,5 @@
 import { type Clock, compareBytes, type Instant, type Random, type Region } from '@stratakv/core'
+import type { RegionTraffic } from '../replica/region-traffic.ts'
 import { type KeySample, KeySampler } from './key-sampler.ts'
 
 /** TiKV's `split.*` keys (components/raftstore/src/store/worker/split_config.rs). */
@@ -27,9 +28,7 @@ export interface LoadSplitOptions {
 export interface LoadSource {
   readonly region: Region
   readonly isLeader: boolean
-  readonly bytesRead: number
-  readonly queries: { readonly total: number; readonly reads: number } | undefined
-  keySampler: KeySampler | undefined
+  readonly traffic: Readonly<Pick<RegionTraffic, 'bytesRead' | 'queries' | 'keySampler' | 'setKeySampler'>>
 }
 
 export interface LoadSplit<Source> {
@@ -79,12 +78,13 @@ export class LoadSplitter<Source extends LoadSource> {
     const splits: LoadSplit<Source>[] = []
     const busy: Source[] = []
     for (const replica of replicas) {
-      if (replica.queries === undefined) continue
-      const { total: queries, reads } = replica.queries
-      const [bytesRead, version] = [replica.bytesRead, replica.region.epoch.version]
+      const { traffic } = replica
+      if (traffic.queries === undefined) continue
+      const { total: queries, reads } = traffic.queries
+      const [bytesRead, version] = [traffic.bytesRead, replica.region.epoch.version]
       const last = this.#loads.get(replica) ?? { queries: 0, reads: 0, bytesRead, version, hotCount: 0 }
       const queryCount = queries - last.queries
-      if (queryCount === 0 && replica.keySampler === undefined) continue
+      if (queryCount === 0 && traffic.keySampler === undefined) continue
       if (isHeartbeatDue && exceeds(queryCount, busyQueryRate)) busy.push(replica)
 
       const countsWrites = options.sharesMachine || replica.region.peers.length > 1
@@ -93,7 +93,7 @@ export class LoadSplitter<Source extends LoadSource> {
         exceeds(bytesRead - last.bytesRead, options.byteThreshold)
       const isHot = isOverThreshold && queryCount > 0 && replica.isLeader && version === last.version
 
-      const samples = replica.keySampler?.samples
+      const samples = traffic.keySampler?.samples
       const isDone = last.hotCount >= options.detectCount && samples!.length >= options.minSampleCount
       const position = isHot && isDone ? chooseSplitPosition(samples!, options) : undefined
       if (position !== undefined)
@@ -101,8 +101,8 @@ export class LoadSplitter<Source extends LoadSource> {
 
       const hotCount = isHot && !isDone ? last.hotCount + 1 : 0
       this.#loads.set(replica, { queries, reads, bytesRead, version, hotCount })
-      replica.keySampler = hotCount === 0 ? undefined : (replica.keySampler ?? new KeySampler(this.#deps.random))
-      replica.keySampler?.setRate(options.samplesPerCheck, queryCount)
+      traffic.setKeySampler(hotCount === 0 ? undefined : (traffic.keySampler ?? new KeySampler(this.#deps.random)))
+      traffic.keySampler?.setRate(options.samplesPerCheck, queryCount)
     }
     return { splits, busy }
   }

@@ -417,7 +417,7 @@ export class PdWorker {
       if (needsScan === false) continue
       // If the region has no valid size measurement, count the writes since the replica was opened. Earlier writes
       // can be ignored, because a previous leader would have split the region if they had made it too large.
-      const hasChanged = needsScan ?? (replica.bytesAdded >= diffBytes || replica.keysDeleted > 0)
+      const hasChanged = needsScan ?? (replica.traffic.bytesAdded >= diffBytes || replica.traffic.keysDeleted > 0)
       try {
         if (hasChanged || (await this.#estimateSize(replica)) >= split.maxBytes) await this.#checkSize(replica)
       } catch (error) {
@@ -443,7 +443,8 @@ export class PdWorker {
    * scanning them all would take hours.
    */
   async #estimateSize(replica: Replica): Promise<number> {
-    const { region, bytesAdded, keysAdded, keysDeleted } = replica
+    const { region } = replica
+    const { bytesAdded, keysAdded, keysDeleted } = replica.traffic
     const sizeBytes = await estimateSizeBytes(this.#deps.store.engine, region)
     if (replica.region.epoch.version !== region.epoch.version) return 0
     this.#stats.recordSize(replica, { sizeBytes, entryCount: 0, keyCount: 0 }, { bytesAdded, keysAdded, keysDeleted })
@@ -452,7 +453,7 @@ export class PdWorker {
 
   async #checkSize(replica: Replica): Promise<void> {
     const { store } = this.#deps
-    const { bytesAdded, keysAdded, keysDeleted } = replica
+    const { bytesAdded, keysAdded, keysDeleted } = replica.traffic
     const snapshot = store.engine.snapshot()
     try {
       const { region } = replica
@@ -463,7 +464,7 @@ export class PdWorker {
       if (scan.splitKeys.length === 0 || !replica.isLeader) return
       const regions = await this.#split(replica, region, scan.splitKeys)
       if (regions.length === scan.parts.length)
-        this.#recordSplitSizes(regions, scan.parts, replica.bytesAdded - bytesAdded)
+        this.#recordSplitSizes(regions, scan.parts, replica.traffic.bytesAdded - bytesAdded)
     } finally {
       snapshot.release()
     }
@@ -481,7 +482,7 @@ export class PdWorker {
       // A region that may still be too large stays unmeasured, so that the next check looks at it.
       if (replica?.region.epoch.version !== epoch.version) continue
       if (part.sizeBytes + bytesSinceScan >= maxBytes || part.keyCount >= maxKeys) continue
-      const { bytesAdded, keysAdded, keysDeleted } = replica
+      const { bytesAdded, keysAdded, keysDeleted } = replica.traffic
       this.#stats.recordSize(replica, part, { bytesAdded: bytesAdded - bytesSinceScan, keysAdded, keysDeleted })
     }
   }

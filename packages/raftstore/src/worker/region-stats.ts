@@ -1,21 +1,11 @@
 import type { QueryCounts, Region, RegionEpoch, RegionHeartbeat } from '@stratakv/core'
+import type { TrafficCounters } from '../replica/region-traffic.ts'
 import { queriesSince } from './query-counter.ts'
 
 /** The properties of a replica that {@link RegionStats} reads. */
 export interface RegionStatsSource {
   readonly region: Region
-  /** Bytes written since the replica was opened. */
-  readonly bytesWritten: number
-  readonly keysWritten: number
-  /** The puts among these writes, without locks, like TiKV's `size_diff_hint`. */
-  readonly bytesAdded: number
-  /** The puts in the write column family. */
-  readonly keysAdded: number
-  readonly keysDeleted: number
-  /** Bytes read on this store since the replica was opened. */
-  readonly bytesRead: number
-  readonly keysRead: number
-  readonly queries?: { readonly counts: QueryCounts } | undefined
+  readonly traffic: TrafficCounters
   /** Changes when a Raft snapshot replaces the replica's data. */
   readonly snapshotEpoch: RegionEpoch | undefined
 }
@@ -29,7 +19,7 @@ export interface MeasuredSize {
 }
 
 /** The counters of a replica that show how much it has changed. */
-export type WriteCounters = Pick<RegionStatsSource, 'bytesAdded' | 'keysAdded' | 'keysDeleted'>
+export type WriteCounters = Pick<TrafficCounters, 'bytesAdded' | 'keysAdded' | 'keysDeleted'>
 
 interface Measurement extends MeasuredSize {
   /** The counters when the measurement started. */
@@ -95,9 +85,9 @@ export class RegionStats {
     const measurement = this.#validMeasurement(replica)
     if (measurement === undefined) return undefined
     const { sizeBytes, entryCount, keyCount, atStart } = measurement
-    if (replica.keysDeleted - atStart.keysDeleted > entryCount / 8) return true
-    const bytes = replica.bytesAdded - atStart.bytesAdded
-    const keys = replica.keysAdded - atStart.keysAdded
+    if (replica.traffic.keysDeleted - atStart.keysDeleted > entryCount / 8) return true
+    const bytes = replica.traffic.bytesAdded - atStart.bytesAdded
+    const keys = replica.traffic.keysAdded - atStart.keysAdded
     // An estimate has no key count, and may be far too low.
     const mayExceed = entryCount === 0 || sizeBytes + bytes >= limits.maxBytes || keyCount + keys >= limits.maxKeys
     // Overwrites count as growth until the next scan, which would keep PD from merging a small region.
@@ -124,14 +114,16 @@ export class RegionStats {
    * not resent.
    */
   take(replica: RegionStatsSource, nowUnixSeconds: number): ReportedStats {
-    const { bytesWritten, keysWritten, bytesRead, keysRead } = replica
-    const queries = replica.queries?.counts
+    const { bytesWritten, keysWritten, bytesRead, keysRead } = replica.traffic
+    const queries = replica.traffic.queries?.counts
     const current = { startUnixSeconds: nowUnixSeconds, bytesWritten, keysWritten, bytesRead, keysRead, queries }
     const last = this.#intervals.get(replica) ?? current
     this.#intervals.set(replica, current)
 
     const measurement = this.#validMeasurement(replica)
-    const sizeBytes = measurement ? measurement.sizeBytes + replica.bytesAdded - measurement.atStart.bytesAdded : 0
+    const sizeBytes = measurement
+      ? measurement.sizeBytes + replica.traffic.bytesAdded - measurement.atStart.bytesAdded
+      : 0
     return {
       bytesWritten: bytesWritten - last.bytesWritten,
       keysWritten: keysWritten - last.keysWritten,
@@ -145,7 +137,10 @@ export class RegionStats {
       // PD recognizes an estimate by its key count of zero, so a scanned region with only raw keys reports one key.
       approximateKeyCount:
         measurement && !isEstimate(measurement)
-          ? Math.max(Math.min(1, sizeBytes), measurement.keyCount + replica.keysAdded - measurement.atStart.keysAdded)
+          ? Math.max(
+              Math.min(1, sizeBytes),
+              measurement.keyCount + replica.traffic.keysAdded - measurement.atStart.keysAdded,
+            )
           : 0,
     }
   }

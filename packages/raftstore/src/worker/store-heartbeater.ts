@@ -91,7 +91,7 @@ export class StoreHeartbeater {
   /** Resolves after the first disk check and the first heartbeat, then repeats both periodically. */
   async start(): Promise<void> {
     this.#loopDelay = this.#deps.openLoopDelay?.()
-    this.#deps.store.health.onStatsChanged = () => this.reportNow()
+    this.#deps.store.health.watchStats(() => this.reportNow())
     await this.#disk.check()
     await this.#sendHeartbeat()
     void this.#deps.store.failed.then((error) => this.#reportFailure(error))

@@ -388,7 +388,7 @@ describe('a follower whose disk is nearly full', () => {
     await fillDisk(s, 3)
     await putMany(s, 30, 'b')
     const collectGarbage = async () => {
-      for (const { store } of s.cluster.stores) await s.cluster.clock.settle(store.reclaimAllDiskSpace(), electionMs)
+      for (const { store } of s.cluster.stores) await s.cluster.clock.settle(store.reclaimer.reclaimAll(), electionMs)
       await s.run()
     }
     await collectGarbage()

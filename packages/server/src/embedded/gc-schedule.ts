@@ -77,7 +77,7 @@ export class EmbeddedGcSchedule {
     const { raftStore, records, placementDriver, diskSpaceGuard } = store
     const config = node.config.current
     const isFirst = this.#tickCount === 0
-    if (this.#tickCount++ < logTickCount) await raftStore.reclaimLogSpace(minReclaimedLogBytes)
+    if (this.#tickCount++ < logTickCount) await raftStore.reclaimer.reclaimLogs(minReclaimedLogBytes)
     if (!config['gc.enable']) return
     const cursor = isFirst ? await gcCursorRecord.readRaw(records!) : undefined
     // With a malformed cursor, the round starts over.

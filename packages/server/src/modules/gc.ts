@@ -65,7 +65,7 @@ function reclaimMethods(store: InternalStore, getWorker: () => GcWorker | undefi
     store.diskSpaceGuard.renewReserve()
     return worker.collectNow(safePoint)
   }
-  const reclaim = () => store.raftStore.reclaimAllDiskSpace().then(() => store.diskSpaceGuard.renewReserve())
+  const reclaim = () => store.raftStore.reclaimer.reclaimAll().then(() => store.diskSpaceGuard.renewReserve())
   return [
     unary(collectGarbageMethod, (safePoint) => (safePoint === 0n ? {} : enqueue(() => collect(safePoint)))),
     unary(reclaimSpaceMethod, () => enqueue(reclaim)),

@@ -8,6 +8,7 @@ import {
   type Random,
 } from '@stratakv/core'
 import type { ReplicaReadGuard } from '@stratakv/core/internal'
+import { assert } from '@stratakv/core/internal'
 import { decodeEntry, eraftConfChangeCodec } from '@stratakv/raft/wire'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
 import { estimateWriteBytes } from '../command/region-command.ts'
@@ -19,87 +20,88 @@ import type { ReplicaDeps } from '../replica/replica-options.ts'
 import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import { initialTerm } from '../state-records.ts'
 import type { ApplyScheduler } from './apply-scheduler.ts'
-import type { RaftPoller } from './raft-poller.ts'
+import type { PollQueue } from './poll-queue.ts'
 import type { RaftStoreOptions } from './raft-store-options.ts'
 import type { RegionObservers } from './region-observers.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
 /** The components of a store that its replicas need. */
-export interface StoreContext
+export interface ReplicaFactoryDeps
   extends Pick<ReplicaDeps, 'applyQuota' | 'health' | 'flow' | 'leases' | 'detector' | 'onElected'> {
   readonly clock: Clock
   readonly random: Random
   readonly logEngine: RaftLogEngine
   readonly replicas: ReplicaTable
   readonly diskSpace: DiskSpaceGuard
-  readonly poller: RaftPoller
+  readonly pollQueue: PollQueue
   readonly applyScheduler: ApplyScheduler
   readonly observers: RegionObservers
   readonly snapshots: SnapshotManager
-  readonly commitLatencies: CommitLatencyHistogram
-  readonly readGuard: () => ReplicaReadGuard | undefined
-  /** Called when entries of the replica are in the engine. */
-  readonly onApplied: (replica: Replica, entries: readonly AppliedEntry[]) => void
+  readonly commitLatencyHistogram: CommitLatencyHistogram
+  readonly isStopped: () => boolean
   /** Called when the log engine fails. The store must stop. */
   readonly onFailed: (error: Error) => void
 }
 
-/** Creates a replica and wires it to the store's components. */
-export function createReplica(
-  loaded: LoadedReplica,
-  meta: Peer,
-  {
-    clock,
-    random,
-    logEngine,
-    replicas,
-    diskSpace,
-    applyQuota,
-    health,
-    flow,
-    leases,
-    detector,
-    onElected,
-    poller,
-    applyScheduler,
-    observers,
-    snapshots,
-    commitLatencies: commitLatencyHistogram,
-    readGuard,
-    onApplied,
-    onFailed,
-  }: StoreContext,
-  options: RaftStoreOptions,
-): Replica {
-  const { id } = loaded.region
-  const replica: Replica = new Replica(
-    loaded,
-    meta,
-    {
-      clock,
-      random,
-      diskSpace,
-      applyQuota,
-      health,
-      flow,
-      leases,
-      detector,
+type AppliedListener = (replica: Replica, entries: readonly AppliedEntry[]) => void
+
+/** Creates replicas and connects them to the store's components. */
+export class ReplicaFactory {
+  readonly #deps: ReplicaFactoryDeps
+  readonly #options: RaftStoreOptions
+  /** The part of `ReplicaDeps` that is the same for all replicas. */
+  readonly #shared
+  #readGuard: ReplicaReadGuard | undefined
+  #onApplied: AppliedListener | undefined
+
+  constructor(deps: ReplicaFactoryDeps, options: RaftStoreOptions) {
+    this.#deps = deps
+    this.#options = options
+    const { clock, random, diskSpace, applyQuota, health, flow, leases, detector, commitLatencyHistogram } = deps
+    const { replicas, pollQueue, applyScheduler, onElected, onFailed } = deps
+    this.#shared = {
+      ...{ clock, random, diskSpace, applyQuota, health, flow, leases, detector, commitLatencyHistogram },
       onElected,
+      onFailed,
       confChangeCodec: eraftConfChangeCodec,
-      commitLatencyHistogram,
       limits: {
         maxEntryBytes: options.merge.maxEntryBytes,
-        isKnownRegion: (regionId) =>
-          (replicas.getIncludingInactive(regionId) ?? replicas.tombstone(regionId)) !== undefined,
+        isKnownRegion: (id) => (replicas.getIncludingInactive(id) ?? replicas.tombstone(id)) !== undefined,
       },
+      onReadBlocked: () => applyScheduler.onReadBlocked(),
+      send: (message) => pollQueue.enqueueMessage(message),
+      readGuard: () => this.#readGuard,
+    } satisfies Partial<ReplicaDeps>
+  }
+
+  /** Must be called before `add`. `onApplied` is called when entries of a replica are in the engine. */
+  start(onApplied: AppliedListener): void {
+    this.#onApplied = onApplied
+  }
+
+  get readGuard(): ReplicaReadGuard | undefined {
+    return this.#readGuard
+  }
+
+  /** See `RaftStore.setReadGuard`. It also applies to the replicas that exist. */
+  setReadGuard(guard: ReplicaReadGuard): void {
+    this.#readGuard = guard
+  }
+
+  /** Creates a replica, and adds it to the store's table. */
+  add(loaded: LoadedReplica, meta: Peer): Replica {
+    const { logEngine, replicas, pollQueue, observers, snapshots, isStopped } = this.#deps
+    const onApplied = this.#onApplied
+    assert(onApplied !== undefined, 'replicas are created only after the factory has started')
+    assert(!isStopped(), 'a store that has stopped creates no replica')
+
+    const { id } = loaded.region
+    const deps: ReplicaDeps = {
+      ...this.#shared,
       readEntries: (from, to, maxBytes) =>
         chain(logEngine.entries(id, from, to, { maxBytes }), (records) => records.map(decodeEntry)),
-      onFailed,
-      notifyReady: () => poller.markDirty(replica),
+      notifyReady: () => pollQueue.markDirty(replica),
       onApplied: (entries) => onApplied(replica, entries),
-      onReadBlocked: () => applyScheduler.onReadBlocked(),
-      send: (message) => poller.enqueueMessage(message),
-      readGuard,
       onRoleChange: (isLeader) => {
         const { region, term } = replica
         // A region is created with the initial term, so its first leader has the next term.
@@ -109,14 +111,15 @@ export function createReplica(
       },
       beforeHandover: () =>
         observers.beforeHandover(replica.region, (changes) =>
-          proposeObserverWrite(replica, changes, options.merge.maxEntryBytes),
+          proposeObserverWrite(replica, changes, this.#options.merge.maxEntryBytes),
         ),
       onHandoverAborted: () => observers.notify((observer) => observer.onHandoverAborted?.(replica.region)),
       requestSnapshot: (minIndex) => snapshots.request(replica.region, minIndex),
-    },
-    options,
-  )
-  return replica
+    }
+    const replica: Replica = new Replica(loaded, meta, deps, this.#options)
+    replicas.add(replica)
+    return replica
+  }
 }
 
 /**
