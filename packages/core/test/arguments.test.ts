@@ -35,14 +35,25 @@ describe('checkArgument', () => {
   })
 })
 
-it.each(['object', 'having'] as const)('is.%s gives the same results once it is compiled', (kind) => {
+describe.each(['object', 'having'] as const)('is.%s', (kind) => {
   const create = () => is[kind]<{ 'a"b': number; c?: string }>({ 'a"b': is.anyNumber, c: is.optional(is.string) })
-  const compiled = create()
-  for (let call = 0; call < 1000; call++) compiled({ 'a"b': 1 })
   const valid = { 'a"b': 1 }
-  for (const value of [
-    ...[valid, { ...valid, c: 'x' }, { ...valid, c: 1 }, { ...valid, d: 1 }, { ...valid, d: undefined }, {}],
-    ...[null, undefined, 1, [], Object.assign([], valid), Object.create(valid), Object.assign(() => {}, valid)],
-  ])
-    expect(compiled(value)).toEqual(create()(value))
+  const matching = [valid, { ...valid, c: 'x' }, Object.create(valid)]
+  const mismatching = [{ ...valid, c: 1 }, {}, null, undefined, 1, [], Object.assign(() => {}, valid)]
+  const withSurplus = [{ ...valid, d: 1 }, { ...valid, d: undefined }, Object.assign([], valid)]
+
+  it('accepts only objects with matching properties', () => {
+    for (const value of matching) expect(create()(value)).toBeUndefined()
+    for (const value of mismatching) expect(create()(value)).toHaveProperty('reason')
+  })
+
+  it(`${kind === 'having' ? 'accepts' : 'rejects'} unknown properties and arrays`, () => {
+    for (const value of withSurplus) expect(create()(value) === undefined).toBe(kind === 'having')
+  })
+
+  it('gives the same results after many calls', () => {
+    const used = create()
+    for (let call = 0; call < 1000; call++) used(valid)
+    for (const value of [...matching, ...mismatching, ...withSurplus]) expect(used(value)).toEqual(create()(value))
+  })
 })

@@ -3,13 +3,14 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { toHex } from '../src/hex.ts'
 
-const someBytes = fc.uint8Array({ maxLength: 6, max: 3 })
+/** Few distinct bytes, so that equal arrays and common prefixes are likely. */
+const similarBytes = fc.uint8Array({ maxLength: 6, max: 3 })
 const anyBytes = fc.uint8Array({ maxLength: 12 })
 
 describe('compareBytes', () => {
   it('matches the order of hex strings', () => {
     fc.assert(
-      fc.property(fc.oneof(someBytes, anyBytes), fc.oneof(someBytes, anyBytes), (left, right) => {
+      fc.property(fc.oneof(similarBytes, anyBytes), fc.oneof(similarBytes, anyBytes), (left, right) => {
         const [leftText, rightText] = [toHex(left), toHex(right)]
         const expected = leftText < rightText ? -1 : leftText > rightText ? 1 : 0
         expect(Math.sign(compareBytes(left, right))).toBe(expected)

@@ -1,5 +1,5 @@
 import { chain, isPromise } from '@stratakv/core'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { withCatch, withFinally } from '../src/maybe-promise.ts'
 
 describe('chain', () => {
@@ -9,7 +9,8 @@ describe('chain', () => {
       applied = true
       return value * 3
     })
-    expect([applied, result]).toEqual([true, 6])
+    expect(applied).toBe(true)
+    expect(result).toBe(6)
   })
 
   it('waits for a promise', async () => {
@@ -42,9 +43,10 @@ describe('isPromise', () => {
   it('detects thenables', () => {
     for (const value of [0, '', null, undefined, {}, new Uint8Array(1), () => 1]) expect(isPromise(value)).toBe(false)
     expect(isPromise(Promise.resolve())).toBe(true)
-    // Everything with a `then` can be awaited, not only the platform's promises.
     class Eventual extends Promise<number> {}
     expect(isPromise(Eventual.resolve(1))).toBe(true)
+    // biome-ignore lint/suspicious/noThenProperty: anything with a `then` can be awaited, not only a promise
+    expect(isPromise({ then() {} })).toBe(true)
   })
 })
 
@@ -54,20 +56,27 @@ const fail = (): never => {
 
 describe('withCatch', () => {
   it('handles an error that is thrown or rejected, and stays synchronous if it can', async () => {
-    expect([withCatch(() => 'value', String), withCatch(fail, String)]).toEqual(['value', 'Error: failed'])
+    expect(withCatch(() => 'value', String)).toBe('value')
+    expect(withCatch(fail, String)).toBe('Error: failed')
     expect(await withCatch(async () => fail(), String)).toBe('Error: failed')
   })
 })
 
 describe('withFinally', () => {
   it('cleans up once, after the outcome is known', async () => {
-    let count = 0
-    const cleanUp = () => void count++
-    expect([withFinally(() => count, cleanUp), count]).toEqual([0, 1])
+    const cleanUp = vi.fn()
+    const countCleanUps = () => cleanUp.mock.calls.length
+    expect(withFinally(countCleanUps, cleanUp), 'clean-ups before the action has returned').toBe(0)
+    expect(cleanUp).toHaveBeenCalledOnce()
+
+    cleanUp.mockClear()
     expect(() => withFinally(fail, cleanUp)).toThrow('failed')
+    expect(cleanUp).toHaveBeenCalledOnce()
+
+    cleanUp.mockClear()
     const rejected = withFinally(async () => fail(), cleanUp)
-    expect(count).toBe(2)
+    expect(cleanUp).not.toHaveBeenCalled()
     await expect(rejected).rejects.toThrow('failed')
-    expect(count).toBe(3)
+    expect(cleanUp).toHaveBeenCalledOnce()
   })
 })

@@ -37,10 +37,10 @@ describe('below', () => {
   it('maps equally many draws to each result', () => {
     // The number of accepted draws is a multiple of the bound. The first draw beyond them is rejected.
     for (const bound of [1, 2, 3, 5, 7, 12, 40]) {
-      const fair = 2 ** 32 - (2 ** 32 % bound)
-      expect(fair % bound).toBe(0)
-      expect(randomBelow(scripted(fair - 1), bound)).toBe(bound - 1)
-      if (fair < 2 ** 32) expect(randomBelow(scripted(fair, 0), bound)).toBe(0)
+      const acceptedCount = 2 ** 32 - (2 ** 32 % bound)
+      expect(acceptedCount % bound).toBe(0)
+      expect(randomBelow(scripted(acceptedCount - 1), bound)).toBe(bound - 1)
+      if (acceptedCount < 2 ** 32) expect(randomBelow(scripted(acceptedCount, 0), bound)).toBe(0)
     }
   })
 

@@ -12,7 +12,8 @@ describe('seededRandom', () => {
   })
 
   it('matches a bigint reference implementation', () => {
-    const state = expand(7n)
+    // The generator is xoshiro128**.
+    const state = initialState(7n)
     const reference = () => {
       const result = (rotate((state[1]! * 5n) % word, 7n) * 9n) % word
       const shifted = (state[1]! << 9n) % word
@@ -35,12 +36,14 @@ describe('seededRandom', () => {
 
   // Regression test: the first number used to depend only on the upper half of the seed.
   it('has a uniform first number across small seeds', () => {
-    const counts = [0, 0, 0, 0]
-    for (let seed = 0; seed < 4_000; seed++) counts[seededRandom(seed).uint32() >>> 30]!++
-    for (const count of counts) expect(Math.abs(count - 1_000)).toBeLessThan(200)
-    const low = [0, 0, 0, 0]
-    for (let seed = 0; seed < 4_000; seed++) low[seededRandom(seed).uint32() & 3]!++
-    for (const count of low) expect(Math.abs(count - 1_000)).toBeLessThan(200)
+    const seedCount = 4_000
+    const firsts = Array.from({ length: seedCount }, (_, seed) => seededRandom(seed).uint32())
+
+    for (const twoBits of [0b00, 0b01, 0b10, 0b11]) {
+      const deviation = (matches: number[]) => Math.abs(matches.length - seedCount / 4)
+      expect(deviation(firsts.filter((first) => first >>> 30 === twoBits)), 'highest bits').toBeLessThan(200)
+      expect(deviation(firsts.filter((first) => (first & 0b11) === twoBits)), 'lowest bits').toBeLessThan(200)
+    }
   })
 
   it('forks by name, regardless of earlier draws', () => {
@@ -64,7 +67,8 @@ function rotate(value: bigint, by: bigint): bigint {
   return ((value << by) | (value >> (32n - by))) % word
 }
 
-function expand(seed: bigint): bigint[] {
+/** Expands each half of the seed with SplitMix32, and combines them into four words that are not all zero. */
+function initialState(seed: bigint): bigint[] {
   const chain = (start: bigint) => {
     let at = start
     return () => {

@@ -10,14 +10,16 @@ it('does not fire a month-long timer immediately, and can cancel it after it is 
   try {
     let firedCount = 0
     const monthMs = 30 * 24 * 3_600_000
+    const rearmedAtMs = 2 ** 31
     after(monthMs, () => firedCount++)
     const cancelled = after(monthMs, () => firedCount++)
-    vi.advanceTimersByTime(2 ** 31)
+    vi.advanceTimersByTime(rearmedAtMs)
     cancelled.cancel()
-    vi.advanceTimersByTime(monthMs - 2 ** 31 - 2)
-    expect(firedCount).toBe(0)
+
+    vi.advanceTimersByTime(monthMs - rearmedAtMs - 2)
+    expect(firedCount, '2 ms before the month ends').toBe(0)
     vi.advanceTimersByTime(3)
-    expect(firedCount).toBe(1)
+    expect(firedCount, '1 ms after it').toBe(1)
   } finally {
     vi.useRealTimers()
   }
@@ -26,16 +28,19 @@ it('does not fire a month-long timer immediately, and can cancel it after it is 
 // Regression test: system timers have millisecond resolution and may fire slightly early.
 it('keeps waiting if the system timer fires early', () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-  const now = vi.spyOn(performance, 'now').mockReturnValue(100.9)
+  const startMs = 100.9
+  const now = vi.spyOn(performance, 'now').mockReturnValue(startMs)
   try {
     let fired = false
     after(10, () => {
       fired = true
     })
-    now.mockReturnValue(110.5)
+    // The system timer fires after only 9.6 ms.
+    now.mockReturnValue(startMs + 9.6)
     vi.advanceTimersByTime(10)
     expect(fired).toBe(false)
-    now.mockReturnValue(110.9)
+
+    now.mockReturnValue(startMs + 10)
     vi.advanceTimersByTime(1)
     expect(fired).toBe(true)
   } finally {
@@ -47,7 +52,7 @@ it('keeps waiting if the system timer fires early', () => {
 it("is not affected by an application's fake timers", async () => {
   vi.useFakeTimers()
   try {
-    await sleep(systemClock(), 1)
+    await expect(sleep(systemClock(), 1)).resolves.toBeUndefined()
   } finally {
     vi.useRealTimers()
   }

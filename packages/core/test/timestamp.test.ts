@@ -18,7 +18,7 @@ it('is PD’s layout: milliseconds above 18 logical bits', () => {
   expect(logicalCount).toBe(Number(1n << logicalBits))
   // 2022-06-13T00:00:00Z, the day of TiKV 6.1.0.
   expect(composeTimestamp(1_655_078_400_000, 5)).toBe(433_868_872_089_600_005n)
-  expect(composeTimestamp(1, 0)).toBe(262_144n)
+  expect(composeTimestamp(1, 0)).toBe(1n << 18n)
 })
 
 it('orders by physical time, then by the logical part', () => {

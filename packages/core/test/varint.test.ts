@@ -26,14 +26,17 @@ describe('varints', () => {
     fc.assert(
       fc.property(safe, (value) => {
         const expected = varint(BigInt(value))
-        const bytes = new Uint8Array(12).fill(0xee)
-        expect(putVarint(bytes, 1, value)).toBe(1 + expected.length)
-        expect([...bytes.subarray(1, 1 + expected.length)]).toEqual(expected)
-        expect(bytes[1 + expected.length]).toBe(0xee)
+        const [offset, untouched, nextValue] = [1, 0xee, 9]
+        const end = offset + expected.length
+        const bytes = new Uint8Array(12).fill(untouched)
+        expect(putVarint(bytes, offset, value)).toBe(end)
+        expect([...bytes.subarray(offset, end)]).toEqual(expected)
+        expect(bytes[end]).toBe(untouched)
         expect(varintBytes(value)).toBe(expected.length)
-        const cursor = cursorOver([...expected, 9])
+
+        const cursor = cursorOver([...expected, nextValue])
         expect(cursor.next()).toBe(value)
-        expect(cursor.next()).toBe(9)
+        expect(cursor.next()).toBe(nextValue)
         expect(cursor.next()).toBe(varintTruncated)
       }),
       { numRuns: 2000 },
@@ -56,14 +59,16 @@ describe('varints', () => {
   })
 
   it('past 64 bits overflow', () => {
+    // Nine bytes hold 63 bits, so the tenth may only be 0 or 1.
     const nine = Array.from({ length: 9 }, () => 0xff)
     expect(cursorOver([...nine, 1]).next()).toBe(varintUnsafe)
     for (const last of [2, 0x7f, 0x80, 0x81, 0xff]) expect(cursorOver([...nine, last, 0]).next()).toBe(varintOverflow)
   })
 
   it('may be overlong, up to ten bytes', () => {
-    expect(cursorOver([0x85, 0]).next()).toBe(5)
-    expect(cursorOver([0x85, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0]).next()).toBe(5)
-    expect(cursorOver([0x85, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0]).next()).toBe(varintOverflow)
+    const fiveInBytes = (length: number) => [0x85, ...Array(length - 2).fill(0x80), 0]
+    expect(cursorOver(fiveInBytes(2)).next()).toBe(5)
+    expect(cursorOver(fiveInBytes(10)).next()).toBe(5)
+    expect(cursorOver(fiveInBytes(11)).next()).toBe(varintOverflow)
   })
 })
