@@ -4,7 +4,8 @@ import { forSeeds } from '@stratakv/testkit'
 import { SimulatedLsmTree } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import { AdaptivePolicy, adaptiveThresholds, noLimits } from '../src/index.ts'
-import { meanBytes, runLoad, variation } from './support/load-run.ts'
+import { defaultFlowThresholds } from '../src/thresholds.ts'
+import { type LoadRun, type LoadSecond, meanBytes, minBytes, runLoad, variation } from './support/load-run.ts'
 
 const thresholds = { throttleStartFiles: 6, maxLevel0Files: 10 }
 const replicated = { isReplicated: true }
@@ -21,33 +22,33 @@ function grownTree(options: { memtableBytes: number; bytesPerSecond: number }): 
   return tree
 }
 
-const disks = [
-  { memtableBytes: MiB(32), bytesPerSecond: MiB(60) },
-  { memtableBytes: MiB(8), bytesPerSecond: MiB(20) },
-  { memtableBytes: MiB(4), bytesPerSecond: MiB(10) },
-]
+const fastDisk = { memtableBytes: MiB(32), bytesPerSecond: MiB(60) }
+const mediumDisk = { memtableBytes: MiB(8), bytesPerSecond: MiB(20) }
+const slowDisk = { memtableBytes: MiB(4), bytesPerSecond: MiB(10) }
+const disks = [fastDisk, mediumDisk, slowDisk]
+
+/** The seconds of a run after the first two minutes, in which the policy finds its rate. */
+const steadyState = (run: LoadRun) => run.seconds.slice(120)
+const stalled = (seconds: readonly LoadSecond[]) => seconds.filter(({ wasStopped }) => wasStopped)
 
 describe('adaptive policy', () => {
   it.each(disks)('prevents write stalls when clients offer twice the sustainable rate: %o', (disk) => {
-    const sustained = meanBytes(
-      runLoad(grownTree(disk), { seconds: 900, policy: undefined, offeredBytes: () => MiB(30) }).seconds.slice(120),
-    )
-    const load = { seconds: 900, offeredBytes: () => 2 * sustained }
-    const off = runLoad(grownTree(disk), { ...load, policy: undefined }).seconds.slice(120)
-    const adaptive = runLoad(grownTree(disk), {
-      ...load,
-      policy: new AdaptivePolicy(thresholds, replicated),
-    }).seconds.slice(120)
+    const saturated = runLoad(grownTree(disk), { seconds: 900, policy: undefined, offeredBytes: () => MiB(30) })
+    const sustainableBytes = meanBytes(steadyState(saturated))
+    const load = { seconds: 900, offeredBytes: () => 2 * sustainableBytes }
+    const policy = new AdaptivePolicy(thresholds, replicated)
+    const unthrottled = steadyState(runLoad(grownTree(disk), { ...load, policy: undefined }))
+    const adaptive = steadyState(runLoad(grownTree(disk), { ...load, policy }))
 
-    expect(off.some(({ writtenBytes }) => writtenBytes === 0)).toBe(true)
-    expect(adaptive.some(({ wasStopped }) => wasStopped)).toBe(false)
-    expect(Math.min(...adaptive.map(({ writtenBytes }) => writtenBytes))).toBeGreaterThan(meanBytes(adaptive) / 10)
-    expect(variation(adaptive)).toBeLessThan(variation(off) / 2)
-    expect(meanBytes(adaptive)).toBeGreaterThan(0.8 * meanBytes(off))
+    expect(minBytes(unthrottled), 'worst second without the policy').toBe(0)
+    expect(stalled(adaptive)).toEqual([])
+    expect(minBytes(adaptive), 'worst second with the policy').toBeGreaterThan(meanBytes(adaptive) / 10)
+    expect(variation(adaptive)).toBeLessThan(variation(unthrottled) / 2)
+    expect(meanBytes(adaptive)).toBeGreaterThan(0.8 * meanBytes(unthrottled))
   })
 
   it('does not throttle clients below the sustainable rate', () => {
-    const run = runLoad(grownTree(disks[1]!), {
+    const run = runLoad(grownTree(mediumDisk), {
       seconds: 900,
       policy: new AdaptivePolicy(thresholds, replicated),
       offeredBytes: () => MiB(0.5),
@@ -56,40 +57,44 @@ describe('adaptive policy', () => {
   })
 
   it('shares the disk with what the store applies as a follower', () => {
-    const run = runLoad(grownTree(disks[0]!), {
+    const run = runLoad(grownTree(fastDisk), {
       seconds: 900,
       policy: new AdaptivePolicy(thresholds, replicated),
       offeredBytes: () => MiB(10),
       followedShare: 2,
     })
-    expect(run.seconds.slice(120).some(({ wasStopped }) => wasStopped)).toBe(false)
+    expect(stalled(steadyState(run))).toEqual([])
   })
 
   it('neither throttles forever nor blocks clients when the disk slows down, stalls and recovers', async () => {
     await forSeeds(20, (_seed, random) => {
-      const tree = grownTree(disks[1]!)
+      const tree = grownTree(mediumDisk)
       const slowMiB = 1 + (random.uint32() % 8)
       const stillSeconds = random.uint32() % 30
+      const [slowsAt, stopsAt] = [200, 300]
       const run = runLoad(tree, {
         seconds: 900,
         policy: new AdaptivePolicy(thresholds, replicated),
         offeredBytes: () => MiB(3),
         onSecond(second) {
-          if (second === 200) tree.bytesPerSecond = MiB(slowMiB)
-          if (second === 300) tree.bytesPerSecond = 0
-          if (second === 300 + stillSeconds) tree.bytesPerSecond = MiB(200)
+          if (second === slowsAt) tree.bytesPerSecond = MiB(slowMiB)
+          if (second === stopsAt) tree.bytesPerSecond = 0
+          if (second === stopsAt + stillSeconds) tree.bytesPerSecond = MiB(200)
         },
       })
-      // When the disk is suddenly twenty times slower, a memtable can be full while the one before it is being written. That costs a second.
-      const isIdle = run.seconds.slice(0, 300).map(({ writtenBytes }) => writtenBytes === 0)
-      expect(isIdle.some((idle, second) => idle && isIdle[second + 1])).toBe(false)
-      expect(run.seconds.slice(600).every(({ bytesPerSecond }) => bytesPerSecond === unlimited)).toBe(true)
-      expect(run.actions.filter(({ action, second }) => action === 'begin' && second > 400)).toHaveLength(0)
+
+      // A slow disk may block clients for one second, but not for two in a row. When it is suddenly twenty times
+      // slower, a memtable can fill up while the one before it is being flushed.
+      const isBlocked = run.seconds.slice(0, stopsAt).map(({ writtenBytes }) => writtenBytes === 0)
+      expect(isBlocked.some((blocked, second) => blocked && isBlocked[second + 1])).toBe(false)
+      // After the recovery, throttling does not begin again, and the last five minutes have no limit.
+      expect(run.actions.filter(({ action, second }) => action === 'begin' && second > stopsAt + 100)).toEqual([])
+      expect(run.seconds.slice(-300).filter(({ bytesPerSecond }) => bytesPerSecond !== unlimited)).toEqual([])
     })
   })
 
   it('finds its rate when a store starts with a backlog, without blocking clients', () => {
-    const tree = grownTree(disks[1]!)
+    const tree = grownTree(mediumDisk)
     while (tree.backlogs()[0]!.level0Files < thresholds.maxLevel0Files) {
       for (let bytes = 0; bytes < MiB(1) && tree.write(4096); bytes += 4096);
       tree.advance(100)
@@ -100,24 +105,29 @@ describe('adaptive policy', () => {
       offeredBytes: () => MiB(3),
     })
     expect(run.actions[0]).toMatchObject({ action: 'begin', second: 0 })
-    expect(run.seconds.slice(300).some(({ wasStopped }) => wasStopped)).toBe(false)
-    expect(run.seconds.slice(300).every(({ writtenBytes }) => writtenBytes > 0)).toBe(true)
+    const secondHalf = run.seconds.slice(300)
+    expect(stalled(secondHalf)).toEqual([])
+    expect(minBytes(secondHalf)).toBeGreaterThan(0)
   })
 
   it('takes no action on a store that has only followers', () => {
     const policy = new AdaptivePolicy(thresholds, replicated)
-    const backlogs = [{ columnFamilies, immutableMemtables: 0, level0Files: 11, pendingCompactionBytes: MiB(500) }]
+    const level0Files = thresholds.maxLevel0Files + 1
+    const backlogs = [{ columnFamilies, immutableMemtables: 0, level0Files, pendingCompactionBytes: MiB(500) }]
     for (let now = 0; now < 60_000; now += 100) {
       const seen = { now, backlogs, isDeletingRange: false, chargedBytes: 0, wasLimitReached: false }
       expect(policy.observe(seen)).toEqual({ limits: noLimits, actions: [] })
     }
+
+    // The same backlog starts throttling as soon as a client writes.
     const seen = { now: 60_000, backlogs, isDeletingRange: false, chargedBytes: 1, wasLimitReached: false }
     expect(policy.observe(seen).actions).toMatchObject([{ action: 'begin' }])
   })
 
   it('does not slow clients down for the removal of a large table', () => {
     const policy = new AdaptivePolicy(thresholds, replicated)
-    const observe = (second: number, pendingCompactionBytes: number, isDeletingRange: boolean) => {
+    const limitAt = (second: number, engine: { pendingCompactionBytes: number; isDeletingRange: boolean }) => {
+      const { pendingCompactionBytes, isDeletingRange } = engine
       const backlog = { columnFamilies, immutableMemtables: 0, level0Files: second % 4, pendingCompactionBytes }
       const seen = {
         now: second * 1000,
@@ -128,32 +138,39 @@ describe('adaptive policy', () => {
       }
       return policy.observe(seen).limits.bytesPerSecond
     }
-    for (let second = 0; second < 60; second++) expect(observe(second, 0, false)).toBe(unlimited)
-    for (let second = 60; second < 70; second++) expect(observe(second, second * MiB(1000), true)).toBe(unlimited)
-    for (let second = 70; second < 140; second++) {
-      expect(observe(second, (140 - second) * MiB(1000), false)).toBe(unlimited)
+    const [deletionStart, deletionEnd, compactedAt] = [60, 70, 140]
+
+    for (let second = 0; second < deletionStart; second++)
+      expect(limitAt(second, { pendingCompactionBytes: 0, isDeletingRange: false })).toBe(unlimited)
+    for (let second = deletionStart; second < deletionEnd; second++)
+      expect(limitAt(second, { pendingCompactionBytes: second * MiB(1000), isDeletingRange: true })).toBe(unlimited)
+    for (let second = deletionEnd; second < compactedAt; second++) {
+      const pendingCompactionBytes = (compactedAt - second) * MiB(1000)
+      expect(limitAt(second, { pendingCompactionBytes, isDeletingRange: false })).toBe(unlimited)
     }
   })
 
   it('follows thresholds that change while it slows clients down', () => {
-    const tree = grownTree(disks[1]!)
+    const tree = grownTree(mediumDisk)
     const policy = new AdaptivePolicy(thresholds, replicated)
-    const peakOf = (from: number, to: number) =>
-      Math.max(...run.seconds.slice(from, to).map((each) => each.level0Files))
+    const lowered = { throttleStartFiles: 4, maxLevel0Files: 6 }
+    const loweredAt = 600
     const run = runLoad(tree, {
       seconds: 1200,
       policy,
       offeredBytes: () => MiB(3),
       onSecond(second) {
-        if (second === 600) policy.thresholds = { throttleStartFiles: 4, maxLevel0Files: 6 }
+        if (second === loweredAt) policy.thresholds = lowered
       },
     })
-    expect(peakOf(300, 600)).toBeGreaterThan(6)
-    expect(peakOf(900, 1200)).toBeLessThanOrEqual(7)
+
+    const peakLevel0Files = (seconds: readonly LoadSecond[]) => Math.max(...seconds.map((each) => each.level0Files))
+    expect(peakLevel0Files(run.seconds.slice(loweredAt - 300, loweredAt))).toBeGreaterThan(lowered.maxLevel0Files)
+    expect(peakLevel0Files(run.seconds.slice(loweredAt + 300))).toBeLessThanOrEqual(lowered.maxLevel0Files + 1)
   })
 
   it('reports when throttling starts and ends, and why', () => {
-    const tree = grownTree(disks[1]!)
+    const tree = grownTree(mediumDisk)
     const run = runLoad(tree, {
       seconds: 300,
       policy: new AdaptivePolicy(thresholds, replicated),
@@ -174,14 +191,18 @@ describe('adaptive policy on RocksDB', () => {
   }
 
   it('does not throttle before the engine starts to compact level 0', () => {
-    expect(adaptiveThresholds(1, stalls).throttleStartFiles).toBe(4)
+    const level0CompactionTrigger = 4
+    const maxLevel0Files = 1
+    expect(adaptiveThresholds(maxLevel0Files, stalls).throttleStartFiles).toBe(level0CompactionTrigger)
   })
 
   it('stays below the slowdown trigger', () => {
+    // The policy lets level 0 exceed its maximum by two files, which must still be below the trigger.
+    const maxLevel0Files = stalls.level0Files.slow - 3
     expect(adaptiveThresholds(20, stalls)).toEqual({
-      throttleStartFiles: 10,
-      maxLevel0Files: 17,
-      stallMemtables: 4,
+      throttleStartFiles: Math.floor(0.6 * maxLevel0Files),
+      maxLevel0Files,
+      stallMemtables: stalls.immutableMemtables.slow,
       stallPendingBytes: GiB(192),
     })
   })
@@ -193,8 +214,9 @@ describe('adaptive policy on RocksDB', () => {
       const policy = new AdaptivePolicy(adaptiveThresholds(20, stalls), replicated)
       const [memtableBytes, diskBytesPerStep] = [MiB(4), MiB(0.1)]
       const state = { active: 0, waiting: 0, flushing: 0, flushedBytes: 0, totalBytes: 0, maxWaiting: 0 }
+      const stepCount = 6000
       let limit = unlimited
-      for (let step = 1; step <= 6000; step++) {
+      for (let step = 1; step <= stepCount; step++) {
         const chargedBytes = Math.min(factor * diskBytesPerStep, limit / 10)
         state.totalBytes += chargedBytes
         state.active += chargedBytes
@@ -221,8 +243,10 @@ describe('adaptive policy on RocksDB', () => {
         }
         limit = policy.observe(observation).limits.bytesPerSecond
       }
-      expect(state.maxWaiting).toBeLessThan(4)
-      expect(state.totalBytes).toBeGreaterThan(0.9 * 0.75 * 6000 * diskBytesPerStep)
+
+      const flushCapacityBytes = stepCount * ((diskBytesPerStep + diskBytesPerStep / 2) / 2)
+      expect(state.maxWaiting).toBeLessThan(stalls.immutableMemtables.slow)
+      expect(state.totalBytes).toBeGreaterThan(0.9 * flushCapacityBytes)
     },
   )
 
@@ -241,15 +265,22 @@ describe('adaptive policy on RocksDB', () => {
 
     /** Advances by 100 ms. */
     step(writtenMiB: number): void {
+      const [memtableMiB, compactionMiB, diskMiBPerStep] = [2.5, 11, 0.145]
+      const level0CompactionTrigger = 4
+
       this.#activeMiB += writtenMiB
-      if (this.#activeMiB >= 2.5) [this.#activeMiB, this.waiting] = [this.#activeMiB - 2.5, this.waiting + 1]
+      if (this.#activeMiB >= memtableMiB) {
+        this.#activeMiB -= memtableMiB
+        this.waiting++
+      }
       this.maxWaiting = Math.max(this.maxWaiting, this.waiting)
-      if (this.#flush.count === 0) this.#flush = { count: this.waiting, leftMiB: 2.5 * this.waiting }
-      if (this.#compaction.count === 0 && this.level0Files >= 4)
-        this.#compaction = { count: this.level0Files, leftMiB: 11 }
+
+      if (this.#flush.count === 0) this.#flush = { count: this.waiting, leftMiB: memtableMiB * this.waiting }
+      if (this.#compaction.count === 0 && this.level0Files >= level0CompactionTrigger)
+        this.#compaction = { count: this.level0Files, leftMiB: compactionMiB }
       const jobs = [this.#flush, this.#compaction].filter(({ count }) => count > 0)
       for (const job of jobs) {
-        job.leftMiB -= 0.145 / jobs.length
+        job.leftMiB -= diskMiBPerStep / jobs.length
         if (job.leftMiB > 0) continue
         if (job === this.#flush) this.waiting -= job.count
         this.level0Files += job === this.#flush ? 1 : -job.count
@@ -264,6 +295,7 @@ describe('adaptive policy on RocksDB', () => {
       adaptiveThresholds(20, { ...stalls, immutableMemtables: { slow, stop: 12 } }),
       replicated,
     )
+    // Both stores get the same writes, but the policy sees only the leader's backlog.
     const [leader, follower] = [new SlowStore(0), new SlowStore(lead)]
     for (let step = 1, limit = unlimited; step <= 6000; step++) {
       const chargedBytes = Math.min(MiB(0.2), limit / 10)
@@ -278,7 +310,8 @@ describe('adaptive policy on RocksDB', () => {
       limit = policy.observe({ now: 100 * step, backlogs, chargedBytes, isDeletingRange: false, wasLimitReached })
         .limits.bytesPerSecond
     }
-    expect(leader.maxWaiting).toBeLessThan(5)
+
+    expect(leader.maxWaiting).toBeLessThan(defaultFlowThresholds.memtablesThreshold)
     expect(follower.maxWaiting).toBeLessThan(slow)
   })
 })

@@ -6,7 +6,7 @@ import { ApplyRatePolicy } from '../src/internal.ts'
 const intervalMs = 250
 
 it('a follower that is sent more than it can compact applies it without a write stall', () => {
-  const countStalls = (isPaced: boolean) => {
+  const countStalls = ({ isPaced }: { isPaced: boolean }) => {
     const tree = new SimulatedLsmTree({ memtableBytes: MiB(4), bytesPerSecond: MiB(8) })
     const policy = new ApplyRatePolicy(tree.stallThresholds)
     const offered = MiB(8)
@@ -26,6 +26,6 @@ it('a follower that is sent more than it can compact applies it without a write 
     }
     return stallCount
   }
-  expect(countStalls(false)).toBeGreaterThan(0)
-  expect(countStalls(true)).toBe(0)
+  expect(countStalls({ isPaced: false })).toBeGreaterThan(0)
+  expect(countStalls({ isPaced: true })).toBe(0)
 })

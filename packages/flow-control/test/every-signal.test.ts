@@ -5,8 +5,11 @@ import { AdaptivePolicy, adaptiveThresholds, WriteThrottle } from '../src/index.
 import { idleSignals } from './support/idle-signals.ts'
 import { treeBacklog } from './support/observed-engine.ts'
 
-/** Offers `offeredBytes` in each of 6,000 steps of 100 ms. Returns the bytes written in each, and the reported causes. */
-function run(
+/**
+ * Offers `offeredBytes` in each of 6,000 steps of 100 ms. `engine` takes the bytes of a step and returns its backlog.
+ * Returns the bytes written in each step, and the reported causes.
+ */
+function runSteps(
   stalls: WriteStallThresholds,
   offeredBytes: number,
   engine: (writtenBytes: number, step: number) => Partial<CompactionBacklog>,
@@ -42,32 +45,36 @@ describe('pending compaction bytes alone', () => {
     { overload: 10, amplification: 10, compactionSteps: 50 },
     { overload: 100, amplification: 20, compactionSteps: 100 },
   ])('stay below the stall while compaction stays busy: %o', ({ overload, amplification, compactionSteps }) => {
+    // Compaction clears 1 MiB per step, in one piece every `compactionSteps` steps.
     const sustainableBytes = MiB(1) / amplification
     let [pending, peak] = [0, 0]
-    const { written, causes } = run(stalls, overload * sustainableBytes, (bytes, step) => {
+    const { written, causes } = runSteps(stalls, overload * sustainableBytes, (bytes, step) => {
       pending += bytes * amplification
       peak = Math.max(peak, pending)
       if (step % compactionSteps === 0) pending = Math.max(0, pending - MiB(compactionSteps))
       return { pendingCompactionBytes: pending }
     })
-    expect(peak).toBeLessThan(GiB(1))
-    expect(mean(written.slice(3000))).toBeGreaterThan(0.95 * sustainableBytes)
+    expect(peak).toBeLessThan(stalls.pendingCompactionBytes.slow)
+    expect(mean(written.slice(written.length / 2))).toBeGreaterThan(0.95 * sustainableBytes)
     expect(causes[0]).toMatch(/pending compaction bytes$/)
   })
 
   it('leave clients a useful rate after a start with a backlog that does not shrink', () => {
-    const { written } = run({ pendingCompactionBytes: { slow: GiB(64), stop: GiB(256) } }, MiB(5), () => ({
-      pendingCompactionBytes: GiB(33),
-    }))
-    expect(Math.min(...written)).toBeGreaterThan(MiB(1))
+    const offeredBytes = MiB(5)
+    const slow = GiB(64)
+    // Throttling starts at half of the slowdown trigger.
+    const backlog = { pendingCompactionBytes: slow / 2 + GiB(1) }
+    const { written } = runSteps({ pendingCompactionBytes: { slow, stop: GiB(256) } }, offeredBytes, () => backlog)
+    expect(Math.min(...written)).toBeGreaterThan(offeredBytes / 5)
   })
 
   it('leave clients a useful rate after a start with a backlog, and no limit once it is gone', () => {
-    const { written, causes } = run(stalls, MiB(5), (_, step) => ({
+    const offeredBytes = MiB(5)
+    const { written, causes } = runSteps(stalls, offeredBytes, (_, step) => ({
       pendingCompactionBytes: MiB(Math.max(0, 700 - step)),
     }))
-    expect(written[60]).toBeGreaterThan(MiB(0.5))
-    expect(written[400]).toBe(MiB(5))
+    expect(written[60], 'with 640 MiB pending').toBeGreaterThan(offeredBytes / 10)
+    expect(written[400], 'with 300 MiB pending').toBe(offeredBytes)
     expect(causes.at(-1)).toMatch(/^write demand is within/)
   })
 })
@@ -78,22 +85,27 @@ it.each([
   [{ immutableMemtables: 5 }, {}],
   [{ immutableMemtables: 2 }, { immutableMemtables: { slow: 2, stop: 3 } }],
 ])('a sudden backlog of %o slows writes down with the thresholds %o', (backlog, stalls) => {
-  const { written } = run(stalls, MiB(1), (_, step) => (step < 100 ? {} : backlog))
-  expect(written[99]).toBe(MiB(1))
-  expect(written[110]).toBeLessThan(MiB(0.25))
+  const [offeredBytes, backlogStep] = [MiB(1), 100]
+  const { written } = runSteps(stalls, offeredBytes, (_, step) => (step < backlogStep ? {} : backlog))
+  expect(written[backlogStep - 1], 'just before the backlog').toBe(offeredBytes)
+  expect(written[backlogStep + 10], 'a second after it').toBeLessThan(offeredBytes / 4)
 })
 
 it('an engine with two memtables keeps most of its throughput, and stalls only until it is measured', () => {
-  let [activeBytes, waiting, flushedSteps, lastStall] = [0, 0, 0, 0]
-  const { written } = run({ immutableMemtables: { slow: 2, stop: 2 } }, MiB(3), (bytes, step) => {
+  const [memtableBytes, stepsPerFlush] = [MiB(40), 40]
+  const flushedBytesPerStep = memtableBytes / stepsPerFlush
+  const stalls = { immutableMemtables: { slow: 2, stop: 2 } }
+  let [activeBytes, waiting, flushedSteps, lastStalledStep] = [0, 0, 0, 0]
+  const { written } = runSteps(stalls, 3 * flushedBytesPerStep, (bytes, step) => {
     activeBytes += bytes
-    if (waiting === 2) lastStall = step
-    if (activeBytes >= MiB(40)) [activeBytes, waiting] = [0, waiting + 1]
-    if (waiting > 0 && ++flushedSteps === 40) [flushedSteps, waiting] = [0, waiting - 1]
+    if (waiting === stalls.immutableMemtables.stop) lastStalledStep = step
+    if (activeBytes >= memtableBytes) [activeBytes, waiting] = [0, waiting + 1]
+    if (waiting > 0 && ++flushedSteps === stepsPerFlush) [flushedSteps, waiting] = [0, waiting - 1]
     return { immutableMemtables: waiting }
   })
-  expect(lastStall).toBeLessThan(300)
-  expect(mean(written)).toBeGreaterThan(MiB(0.9))
+
+  expect(lastStalledStep).toBeLessThan(300)
+  expect(mean(written)).toBeGreaterThan(0.9 * flushedBytesPerStep)
 })
 
 describe('WriteThrottle rejects signals that it could not act on', () => {
@@ -116,6 +128,6 @@ describe('WriteThrottle rejects signals that it could not act on', () => {
     await expect(throttle.wait(1)).rejects.toThrow('pendingCompactionBytes')
     pendingCompactionBytes = 0
     await clock.advance(100)
-    await throttle.wait(1)
+    await expect(throttle.wait(1)).resolves.toBeUndefined()
   })
 })

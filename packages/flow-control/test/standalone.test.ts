@@ -4,15 +4,16 @@ import { SimulatedLsmTree } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import { AdaptivePolicy, adaptiveThresholds, WriteThrottle, WriteThrottledError } from '../src/index.ts'
 import { idleSignals } from './support/idle-signals.ts'
-import { type LoadRunOptions, meanBytes, runLoad } from './support/load-run.ts'
+import { type LoadRunOptions, meanBytes, minBytes, runLoad } from './support/load-run.ts'
 import { treeBacklog } from './support/observed-engine.ts'
 
+/** Runs the same load on an empty tree without and with the policy, and returns the seconds of both runs. */
 function compare(
   diskMiB: number,
   load: Omit<LoadRunOptions, 'policy' | 'onSecond'>,
   diskMiBAt?: (second: number) => number,
 ) {
-  const [off, throttled] = [false, true].map((isThrottled) => {
+  const [unthrottled, throttled] = [false, true].map((isThrottled) => {
     const tree = new SimulatedLsmTree({ memtableBytes: MiB(4), bytesPerSecond: MiB(diskMiB) })
     const policy = isThrottled ? new AdaptivePolicy(adaptiveThresholds(20, tree.stallThresholds)) : undefined
     const onSecond = (second: number) => {
@@ -20,7 +21,7 @@ function compare(
     }
     return runLoad(tree, { ...load, policy, onSecond }).seconds
   })
-  return { off: off!, throttled: throttled! }
+  return { unthrottled: unthrottled!, throttled: throttled! }
 }
 
 describe('adaptive policy without replication', () => {
@@ -29,16 +30,19 @@ describe('adaptive policy without replication', () => {
     { diskMiB: 60, offeredMiB: 20, seconds: 120 },
     { diskMiB: 10, offeredMiB: 30, seconds: 600 },
   ])('keeps 90% of the throughput when a burst hits an empty database: %o', ({ diskMiB, offeredMiB, seconds }) => {
-    const { off, throttled } = compare(diskMiB, { seconds, offeredBytes: () => MiB(offeredMiB) })
-    expect(meanBytes(throttled)).toBeGreaterThan(0.9 * meanBytes(off))
-    expect(off.some(({ writtenBytes }) => writtenBytes === 0)).toBe(true)
-    expect(throttled.every(({ writtenBytes }) => writtenBytes > 0)).toBe(true)
+    const { unthrottled, throttled } = compare(diskMiB, { seconds, offeredBytes: () => MiB(offeredMiB) })
+    expect(meanBytes(throttled)).toBeGreaterThan(0.9 * meanBytes(unthrottled))
+    expect(minBytes(unthrottled), 'worst second without the policy').toBe(0)
+    expect(minBytes(throttled), 'worst second with the policy').toBeGreaterThan(0)
   })
 
   it('returns to the full rate soon after the disk has been slow', () => {
-    const diskMiBAt = (second: number) => (second >= 10 && second < 40 ? 5 : 200)
-    const { off, throttled } = compare(200, { seconds: 110, offeredBytes: () => MiB(100) }, diskMiBAt)
-    expect(meanBytes(throttled.slice(55))).toBeGreaterThan(0.9 * meanBytes(off.slice(55)))
+    const [slowsAt, recoversAt] = [10, 40]
+    const diskMiBAt = (second: number) => (second >= slowsAt && second < recoversAt ? 5 : 200)
+    const { unthrottled, throttled } = compare(200, { seconds: 110, offeredBytes: () => MiB(100) }, diskMiBAt)
+
+    const soonAfter = recoversAt + 15
+    expect(meanBytes(throttled.slice(soonAfter))).toBeGreaterThan(0.9 * meanBytes(unthrottled.slice(soonAfter)))
   })
 
   it('does not throttle clients below the sustainable rate', () => {
@@ -48,6 +52,7 @@ describe('adaptive policy without replication', () => {
 })
 
 describe('WriteThrottle', () => {
+  /** A throttle that already limits the rate, and lets a write wait for at most five seconds. */
   async function throttleAtFullLevel0() {
     const clock = simulatedClock()
     const backlogs = () => [treeBacklog({ level0Files: 12 })]
@@ -68,6 +73,7 @@ describe('WriteThrottle', () => {
     const { clock, throttle } = await throttleAtFullLevel0()
     const started: number[] = []
     const twoSeconds = 2 * throttle.bytesPerSecond
+    // These start at 0, 2 and 4 s, so a fourth write would wait for 6 s.
     for (const index of [0, 1, 2]) void throttle.wait(twoSeconds).then(() => started.push(index))
     await expect(throttle.wait(1)).rejects.toThrow(WriteThrottledError)
     await clock.advance(1900)
@@ -82,8 +88,8 @@ describe('WriteThrottle', () => {
     await throttle.wait(throttle.bytesPerSecond)
     const waiting = throttle.wait(1)
     throttle[Symbol.dispose]()
-    await waiting
-    await throttle.wait(MiB(100))
+    await expect(waiting).resolves.toBeUndefined()
+    await expect(throttle.wait(MiB(100))).resolves.toBeUndefined()
     clock.assertIdle()
   })
 

@@ -41,7 +41,7 @@ describe('flow thresholds', () => {
 
   it("are lowered below LevelDB's stall threshold, with a note", () => {
     expect(thresholdsBelowWriteStall({}, { level0Files: { slow: 8, stop: 12 } })).toEqual({
-      thresholds: { ...defaultFlowThresholds, l0FilesThreshold: 6 },
+      thresholds: { ...defaultFlowThresholds, l0FilesThreshold: (3 / 4) * 8 },
       notes: [
         'storage.flow-control.l0-files-threshold lowered from 20 to 6, because the engine slows down writes at 8',
       ],
@@ -56,8 +56,8 @@ describe('flow thresholds', () => {
     expect(thresholds).toEqual({
       ...defaultFlowThresholds,
       memtablesThreshold: 1,
-      softPendingCompactionBytesLimit: GiB(48),
-      hardPendingCompactionBytesLimit: GiB(192),
+      softPendingCompactionBytesLimit: (3 / 4) * GiB(64),
+      hardPendingCompactionBytesLimit: (3 / 4) * GiB(256),
     })
     expect(notes).toHaveLength(3)
     expect(notes[2]).toBe(

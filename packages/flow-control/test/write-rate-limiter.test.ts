@@ -7,7 +7,9 @@ it('releases a waiting write when the limit is lifted', async () => {
   const limiter = new WriteRateLimiter({ clock: simulatedClock() }, { maxWaitMs: 1000 })
   limiter.bytesPerSecond = 1000
   expect(limiter.acquire(500, Number.POSITIVE_INFINITY)).toBe('charged')
-  expect(limiter.acquire(500, 100)).toBe('deadline')
+  // The next write would wait for 500 ms.
+  const deadline = 100
+  expect(limiter.acquire(500, deadline)).toBe('deadline')
 
   const waiting = limiter.acquire(500, Number.POSITIVE_INFINITY)
   limiter.bytesPerSecond = Number.POSITIVE_INFINITY

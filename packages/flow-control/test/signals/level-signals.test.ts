@@ -61,5 +61,5 @@ it.runIf(canListOpenFiles)('leaks no file at any fault', async () => {
   await db.open()
   await db.close()
   const read = async (location: string) => levelSignals({ location, status: 'open' })
-  expect(await sweepNodeFsFaults(read, db.location)).toBeGreaterThan(3)
+  expect(await sweepNodeFsFaults(read, db.location), 'faults injected').toBeGreaterThan(3)
 })

@@ -2,7 +2,10 @@ import { MiB } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { estimatePendingBytes } from '../../src/signals/level-sizes.ts'
 
-/** Levels with these sizes in MiB. Level 0 has tables of 8 MiB, so it is compacted from 32 MiB on. */
+/**
+ * Levels with these sizes in MiB. Level 0 has tables of 8 MiB, so it is compacted from 32 MiB on. The limit of level 1
+ * is 10 MiB, and that of each further level ten times more.
+ */
 const levels = (...sizes: number[]) =>
   Array.from({ length: 7 }, (_, level) => ({
     fileCount: Math.ceil((sizes[level] ?? 0) / 8),
@@ -10,7 +13,8 @@ const levels = (...sizes: number[]) =>
   }))
 
 describe('the estimate of pending bytes', () => {
-  const cases: [string, number[], number][] = [
+  // A level above its limit costs its excess, plus the size of the next level times ln(size / limit).
+  const cases: [title: string, levelMiB: number[], pendingMiB: number][] = [
     ['of an empty database is 0', [], 0],
     ['is 0 when every level is at its limit', [24, 10, 100, 1_000, 10_000, 100_000, 5_000_000], 0],
     ['includes level 0 and all of level 1', [32, 10], 32 + 10],

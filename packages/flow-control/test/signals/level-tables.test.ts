@@ -40,10 +40,11 @@ it('finds the SST files of each level in the MANIFEST, however the input is chun
     expect(end).toBe(manifest.length)
     expect(whole.sizes.reduce((sum, { bytes }) => sum + bytes, 0)).toBeGreaterThan(50 * KiB(40))
 
+    const chunkBytes = 5_003 // A prime, so that chunks end at arbitrary places within records and blocks.
     const pieces = new LevelTables()
     let offset = 0
     for (let end = 0; end < manifest.length; ) {
-      end = Math.min(manifest.length, end + 5_003)
+      end = Math.min(manifest.length, end + chunkBytes)
       offset = pieces.apply(manifest.subarray(offset, end), offset)
     }
     expect(pieces.sizes).toEqual(whole.sizes)

@@ -85,6 +85,11 @@ export function meanBytes(seconds: readonly LoadSecond[]): number {
   return seconds.reduce((sum, { writtenBytes }) => sum + writtenBytes, 0) / seconds.length
 }
 
+/** The bytes written in the worst second. */
+export function minBytes(seconds: readonly LoadSecond[]): number {
+  return Math.min(...seconds.map(({ writtenBytes }) => writtenBytes))
+}
+
 /** How much the writes of single seconds differ: their standard deviation as a share of the mean. */
 export function variation(seconds: readonly LoadSecond[]): number {
   const mean = meanBytes(seconds)

@@ -43,13 +43,14 @@ export class ObservedEngine {
     return this.wait(100)
   }
 
-  /** A flush: one file more at level 0. */
+  /** A flush: one file more at level 0, and `immutableMemtables` still waiting. */
   flush(immutableMemtables: number, cf: ColumnFamily = 'default'): FlowDecision {
     return this.setBacklog({ immutableMemtables, level0Files: this.#trees.get(cf)!.level0Files + 1 }, cf)
   }
 
-  deleteRange(isDeletingRange: boolean, backlog: Backlog = {}): FlowDecision {
-    this.isDeletingRange = isDeletingRange
+  /** Begins or ends a range deletion, 100 ms later. */
+  setRangeDeletion(phase: 'begins' | 'ends', backlog: Backlog = {}): FlowDecision {
+    this.isDeletingRange = phase === 'begins'
     return this.setBacklog(backlog)
   }
 }

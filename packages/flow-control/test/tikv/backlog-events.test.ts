@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { type BacklogEvent, backlogEvents } from '../../src/tikv/backlog-events.ts'
 import { treeBacklog } from '../support/observed-engine.ts'
 
-const seen = (backlogs: Parameters<typeof treeBacklog>[0], isDeletingRange = false) => ({
+const seen = (backlogs: Parameters<typeof treeBacklog>[0], { isDeletingRange = false } = {}) => ({
   backlogs: [treeBacklog(backlogs)],
   isDeletingRange,
 })
@@ -41,7 +41,7 @@ describe('events from two observations', () => {
   })
 
   it('puts the compactions of a range deletion between its begin and its end', () => {
-    const [calm, deleting] = [seen({}), seen({ pendingCompactionBytes: 9 }, true)]
+    const [calm, deleting] = [seen({}), seen({ pendingCompactionBytes: 9 }, { isDeletingRange: true })]
     expect(types(backlogEvents(calm, deleting))).toEqual(['range-deletion-begins', 'compaction'])
     expect(backlogEvents(deleting, deleting)).toEqual([])
     expect(types(backlogEvents(deleting, calm))).toEqual(['compaction', 'range-deletion-ends'])

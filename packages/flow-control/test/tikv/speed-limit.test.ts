@@ -5,6 +5,8 @@ import { defaultFlowThresholds } from '../../src/thresholds.ts'
 import { actionNames, ObservedEngine } from '../support/observed-engine.ts'
 
 const unlimited = Number.POSITIVE_INFINITY
+/** Each flush or compaction that leaves more files at level 0 than the threshold, by default 20, lowers the limit. */
+const slowdownFactor = 0.8
 
 /** Clients have written this much per second, and the backlog was low. */
 function busyEngine({ bytesPerSecond = MiB(10), policy = tikvPolicy() } = {}): ObservedEngine {
@@ -26,7 +28,7 @@ describe('the speed limit of tikv-6.1', () => {
     // Left over from before the start.
     expect(actionNames(engine.flush(8))).toEqual([])
     expect(actionNames(engine.flush(1))).toEqual([])
-    // On average 5.
+    // The average of 8, 1 and 6 is at the threshold of 5, but not above it.
     expect(actionNames(engine.flush(6))).toEqual([])
     expect(engine.flush(6)).toEqual({
       limits: { bytesPerSecond: 2000_000, discardRatio: 0 },
@@ -56,7 +58,7 @@ describe('the speed limit of tikv-6.1', () => {
       actions: [{ action: 'init', cause: '30 files at level 0, more than 20', cf: 'default' }],
     })
     const lower = engine.setBacklog({ level0Files: 21 })
-    expect(lower.limits.bytesPerSecond).toBe(MiB(8))
+    expect(lower.limits.bytesPerSecond).toBe(MiB(10) * slowdownFactor)
     expect(actionNames(lower)).toEqual(['down'])
     expect(engine.setBacklog({ level0Files: 20 })).toEqual({
       limits: { bytesPerSecond: unlimited, discardRatio: 0 },
@@ -75,11 +77,16 @@ describe('the speed limit of tikv-6.1', () => {
       'immutable memtables: 9 now, 0 before, 3 on average, threshold 2',
       '101 files at level 0, more than 20',
     ])
-    expect(first.limits.bytesPerSecond).toBe(MiB(9) * 0.8)
-    expect(engine.flush(9).limits.bytesPerSecond).toBeCloseTo(MiB(9) * 0.8 * 0.8)
+    const afterFirst = (MiB(10) - MiB(1)) * slowdownFactor
+    expect(first.limits.bytesPerSecond).toBe(afterFirst)
+
+    // As many memtables as before: no step.
+    const afterSecond = afterFirst * slowdownFactor
+    expect(engine.flush(9).limits.bytesPerSecond).toBeCloseTo(afterSecond)
+
     const back = engine.flush(1)
     expect(actionNames(back)).toEqual(['up', 'down'])
-    expect(back.limits.bytesPerSecond).toBeCloseTo((MiB(9) * 0.8 * 0.8 + MiB(1)) * 0.8)
+    expect(back.limits.bytesPerSecond).toBeCloseTo((afterSecond + MiB(1)) * slowdownFactor)
   })
 
   it('stays off without a measured flow of writes', () => {
@@ -100,7 +107,9 @@ describe('the speed limit of tikv-6.1', () => {
     const engine = busyEngine({ bytesPerSecond: MiB(190) })
     expect(actionNames(engine.setBacklog({ level0Files: 30 }))).toEqual(['init'])
     expect(actionNames(engine.setBacklog({ level0Files: 1 }))).toEqual(['release'])
-    expect(engine.setBacklog({ level0Files: 30 }).limits.bytesPerSecond).toBe(MiB(200))
+    // A quarter above the last limit would exceed the highest one.
+    const highestLimit = MiB(200)
+    expect(engine.setBacklog({ level0Files: 30 }).limits.bytesPerSecond).toBe(highestLimit)
   })
 
   it('switches to another tree only if that has many more files', () => {
@@ -108,8 +117,9 @@ describe('the speed limit of tikv-6.1', () => {
     engine.wait(1000, MiB(10))
     for (const cf of ['default', 'write'] as const) engine.flush(0, cf)
     engine.setBacklog({ level0Files: 25 })
-    expect(actionNames(engine.setBacklog({ level0Files: 29 }, 'write'))).toEqual([])
-    const { actions } = engine.setBacklog({ level0Files: 30 }, 'write')
+    const marginFiles = 4
+    expect(actionNames(engine.setBacklog({ level0Files: 25 + marginFiles }, 'write'))).toEqual([])
+    const { actions } = engine.setBacklog({ level0Files: 25 + marginFiles + 1 }, 'write')
     expect(actions).toEqual([
       {
         action: 'change_throttle_cf',
@@ -118,6 +128,8 @@ describe('the speed limit of tikv-6.1', () => {
       },
       { action: 'down', cause: '30 files at level 0, more than 20', cf: 'write' },
     ])
+
+    // Only the tree that has taken over can release the limit.
     expect(actionNames(engine.setBacklog({ level0Files: 1 }))).toEqual([])
     expect(actionNames(engine.setBacklog({ level0Files: 1 }, 'write'))).toEqual(['release'])
   })
@@ -143,6 +155,7 @@ describe('the speed limit of tikv-6.1', () => {
     expect(() => Object.assign(policy, { thresholds: { ...defaultFlowThresholds, l0FilesThreshold: 0 } })).toThrow(
       'l0-files-threshold',
     )
+    // The invalid thresholds have left the previous ones in force.
     expect(actionNames(engine.setBacklog({ level0Files: 11 }))).toEqual(['down'])
   })
 

@@ -49,6 +49,7 @@ it('has valid limits, gives a cause for each change, and lifts every limit when 
       }
       for (const observation of history) observe(observation)
       const nothing = { immutableMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }
+      // The policy lifts its limits once the engine has been idle for ten seconds.
       for (let second = 0; second <= 11; second++) {
         observe({ elapsedMs: 1000, backlogs: [nothing, nothing], isDeletingRange: false, chargedBytes: 5000 })
       }
