@@ -16,6 +16,9 @@ import { describe, expect, it } from 'vitest'
 import { edgeOf, openDetector, openLeader } from './support/detectors.ts'
 import { text, wholeRegion } from './support/locked-regions.ts'
 
+/** The detector leader forgets an edge after this time. A wait that goes on registers its edge again twice as often. */
+const edgeTtlMs = 1000
+
 /** A connection whose other end is the test. */
 function scriptedLink() {
   const sent: string[] = []
@@ -50,18 +53,14 @@ describe('the deadlock detector', () => {
     stores.push(first, second)
     first.observer.onBecomeLeader?.(wholeRegion, 6, true)
     const waitsOf = (detector: typeof first) => createWaiterManager({ clock, detector, telemetry: noTelemetry() })
-    const wait = (startTs: bigint, key: string, lockTs: bigint) => ({
-      key: text(key),
-      startTs,
-      lockTs,
-      deadline: 900,
-      isFirstLock: false,
-      tag: text(''),
-    })
-    const waiting = waitsOf(first).wait(wait(20n, 'a', 10n))
-    const end = await waitsOf(second).wait(wait(10n, 'b', 20n))
+    const deadline = 900
+    const common = { deadline, isFirstLock: false, tag: text('') }
+
+    const waiting = waitsOf(first).wait({ ...common, startTs: 20n, key: text('a'), lockTs: 10n })
+    const end = await waitsOf(second).wait({ ...common, startTs: 10n, key: text('b'), lockTs: 20n })
     expect(end).toMatchObject({ type: 'deadlock', chain: [{ startTs: 20n }, { startTs: 10n, key: text('b') }] })
-    await clock.advance(900)
+
+    await clock.advance(deadline)
     expect(await waiting).toEqual({ type: 'timeout' })
     expect(first.edges).toEqual([])
   })
@@ -72,18 +71,22 @@ describe('the deadlock detector', () => {
     expect(detector.isLeader).toBe(false)
     regions.observe(detector.observer)
     expect(detector.isLeader).toBe(true)
-    await regions.split(1, text('m'), { regionId: 5, peerIds: [6] })
-    expect(detector.isLeader).toBe(true)
-    await regions.transferAway(1)
-    expect(detector.isLeader).toBe(true)
-    await regions.transferAway(5)
-    expect(detector.isLeader).toBe(false)
+
+    // The new region takes the first keys.
+    const [left, right] = [5, wholeRegion.id]
+    await regions.split(right, text('m'), { regionId: left, peerIds: [6] })
+    expect(detector.isLeader, 'leading both regions').toBe(true)
+    await regions.transferAway(right)
+    expect(detector.isLeader, 'leading the left region').toBe(true)
+    await regions.transferAway(left)
+    expect(detector.isLeader, 'leading neither region').toBe(false)
     expect(values.tikv_lock_manager_detector_leader_heartbeat).toBe(0)
-    await regions.winLeadership(1)
-    expect(detector.isLeader).toBe(false)
-    await regions.winLeadership(5)
-    await regions.merge(5, 1)
-    expect(detector.isLeader).toBe(true)
+    await regions.winLeadership(right)
+    expect(detector.isLeader, 'leading the right region').toBe(false)
+
+    await regions.winLeadership(left)
+    await regions.merge(left, right)
+    expect(detector.isLeader, 'leading the merged region').toBe(true)
     expect(values.tikv_lock_manager_detector_leader_heartbeat).toBe(1)
   })
 
@@ -113,8 +116,8 @@ describe('the deadlock detector', () => {
     const clock = simulatedClock()
     const detector = openLeader(clock)
     detector.detect(edgeOf(2n, 1n))
-    await clock.advance(1000)
-    expect(detector.serve({ type: 'detect', edge: edgeOf(1n, 2n) })).toBe(undefined)
+    await clock.advance(edgeTtlMs)
+    expect(detector.serve({ type: 'detect', edge: edgeOf(1n, 2n) }), 'deadlock with the expired edge').toBe(undefined)
   })
 })
 
@@ -122,16 +125,16 @@ describe('a store that sends its waits to the detector leader', () => {
   it('keeps them in order while it looks up the leader', async () => {
     const { link, script, sent } = scriptedLink()
     const { detector } = openDetector(simulatedClock(), link)
-    let go = () => {}
+    let finishLookup = () => {}
     script.wait = new Promise((resolve) => {
-      go = resolve
+      finishLookup = resolve
     })
     detector.detect(edgeOf(1n, 9n))
     detector.cleanUpWaitFor(edgeOf(1n, 9n))
     detector.detect(edgeOf(2n, 9n))
     await flushPromises()
     expect(sent).toEqual([])
-    go()
+    finishLookup()
     await flushPromises()
     detector.detect(edgeOf(3n, 9n))
     expect(sent).toEqual(['detect 1', 'clean-up-wait-for 1', 'detect 2', 'detect 3'])
@@ -194,6 +197,9 @@ describe('a store that sends its waits to the detector leader', () => {
 })
 
 describe('deadlock detection stays on', () => {
+  const longWaitMs = 30.25 * edgeTtlMs
+
+  /** Two connected stores. `waitOn(detector)(a, b)` makes transaction `a` wait for `b`, and adds the outcome to `ends`. */
   function open() {
     const deps = { clock: simulatedClock(), telemetry: noTelemetry() }
     const ends: string[] = []
@@ -214,7 +220,7 @@ describe('deadlock detection stays on', () => {
       const { clock, deps, ends, waitOn } = open()
       const wait = waitOn(createDeadlockDetector({ ...deps, ...client }))
       wait(1n, 2n)
-      await clock.advance(30_250)
+      await clock.advance(longWaitMs)
       wait(2n, 1n)
       await flushPromises()
       expect(ends).toEqual(['deadlock'])
@@ -224,7 +230,7 @@ describe('deadlock detection stays on', () => {
   it('in a long wait across stores of which none reports leadership', async () => {
     const { clock, ends, waitOn, stores } = open()
     waitOn(stores[1]!)(1n, 2n)
-    await clock.advance(30_250)
+    await clock.advance(longWaitMs)
     waitOn(stores[0]!)(2n, 1n)
     await flushPromises()
     expect(ends).toEqual(['deadlock'])

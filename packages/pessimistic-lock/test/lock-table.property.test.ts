@@ -119,7 +119,7 @@ class History {
     snapshot.release()
     await pause(pauseCount)
     const startTs = locks.get(key)?.startTs ?? (record && decodeLock(record).startTs)
-    if (startTs !== undefined || !known.mayBeLost) expect([name, startTs]).toEqual([name, known.startTs])
+    if (startTs !== undefined || !known.mayBeLost) expect(startTs, `holder of ${name}`).toBe(known.startTs)
     known.startTs = startTs
     if (type === 'read' || (type === 'lock') === (startTs !== undefined)) return
 

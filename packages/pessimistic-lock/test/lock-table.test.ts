@@ -1,33 +1,47 @@
 import { EpochNotMatchError, StaleCommandError } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { acquire, deletes, keysOf, lockOf, openLockedRegions, text, wholeRegion } from './support/locked-regions.ts'
+import {
+  acquire,
+  deletes,
+  firstStartTs,
+  keysOf,
+  lockOf,
+  openLockedRegions,
+  text,
+  wholeRegion,
+} from './support/locked-regions.ts'
 import { recordedTelemetry } from './support/recorded-telemetry.ts'
 
 const regionId = 1
-const ids = { regionId: 5, peerIds: [6] }
+/** A split gives the keys below the split key to this new region. */
+const leftId = 5
+const leftIds = { regionId: leftId, peerIds: [6] }
+
+/** The size of a lock as TiKV counts it: its key, its primary key, and 48 bytes for the rest. */
+const lockBytes = (key: string) => key.length + lockOf(0n).primary.length + 48
 
 describe('the lock table', () => {
   it('gives every command of a region the same object, until the region changes', async () => {
     const { locksOf, regions } = openLockedRegions()
     const locks = locksOf(regionId)
     expect(locksOf(regionId)).toBe(locks)
-    await regions.split(regionId, text('m'), ids)
+    await regions.split(regionId, text('m'), leftIds)
     expect(locksOf(regionId)).not.toBe(locks)
   })
 
   it('counts bytes as TiKV does, and counts requests', () => {
     const { telemetry, values } = recordedTelemetry()
     const size = () => values.tikv_pessimistic_lock_memory_size
-    const { locksOf } = openLockedRegions({ telemetry, maxTotalBytes: 110 })
+    const { locksOf } = openLockedRegions({ telemetry, maxTotalBytes: 2 * lockBytes('abc') + 6 })
     const locks = locksOf(regionId)
     expect(size()).toBe(0)
     acquire(locks, 'abc')
-    expect(size()).toBe(3 + 1 + 48)
+    expect(size()).toBe(lockBytes('abc'))
     acquire(locks, 'abc')
-    expect(size()).toBe(52)
+    expect(size(), 'after the same key is locked again').toBe(lockBytes('abc'))
     acquire(locks, 'def')
     expect(acquire(locks, 'ghi')).toBe('rejected')
-    expect(size()).toBe(104)
+    expect(size()).toBe(lockBytes('abc') + lockBytes('def'))
     expect(values['tikv_in_memory_pessimistic_locking success']).toBe(3)
     expect(values['tikv_in_memory_pessimistic_locking full']).toBe(1)
     locks.beginRemoval([text('abc'), text('def')])?.finish()
@@ -46,7 +60,7 @@ describe('the lock table', () => {
   it('drops the locks of a range in all regions', async () => {
     const { table, locksOf, regions } = openLockedRegions()
     acquire(locksOf(regionId), 'a', 'b', 'x', 'z')
-    await regions.split(regionId, text('m'), ids)
+    await regions.split(regionId, text('m'), leftIds)
     table.removeRange(text('b'), text('z'))
     expect(table.locks().map(({ key }) => key)).toEqual(expect.arrayContaining([text('a'), text('z')]))
     expect(table.locks()).toHaveLength(2)
@@ -55,11 +69,11 @@ describe('the lock table', () => {
   it('lists the locks of all regions', async () => {
     const { table, locksOf, regions } = openLockedRegions()
     acquire(locksOf(regionId), 'a', 'z')
-    await regions.split(regionId, text('m'), ids)
+    await regions.split(regionId, text('m'), leftIds)
     expect(new Set(table.locks())).toEqual(
       new Set([
-        { regionId: 5, key: text('a'), lock: lockOf(10n) },
-        { regionId: 1, key: text('z'), lock: lockOf(11n) },
+        { regionId: leftId, key: text('a'), lock: lockOf(firstStartTs) },
+        { regionId, key: text('z'), lock: lockOf(firstStartTs + 1n) },
       ]),
     )
   })
@@ -70,8 +84,8 @@ describe('a region during a leader transfer', () => {
     const { locksOf, regions, writtenLock } = openLockedRegions()
     acquire(locksOf(regionId), 'a', 'b')
     await regions.transferAway(regionId)
-    expect(writtenLock(regions.otherStore, regionId, 'a')).toBe(10n)
-    expect(writtenLock(regions.otherStore, regionId, 'b')).toBe(11n)
+    expect(writtenLock(regions.otherStore, regionId, 'a')).toBe(firstStartTs)
+    expect(writtenLock(regions.otherStore, regionId, 'b')).toBe(firstStartTs + 1n)
   })
 
   it('writes many locks in writes of bounded size', async () => {
@@ -85,8 +99,8 @@ describe('a region during a leader transfer', () => {
       return regions.write({ regionId }, changes)
     })
     expect(writeCounts.length).toBeGreaterThan(2)
-    expect(writeCounts.reduce((sum, count) => sum + count)).toBe(15_000)
-    expect(writtenLock(regions, regionId, keys[14_999]!)).toBe(15_009n)
+    expect(writeCounts.reduce((sum, count) => sum + count)).toBe(keys.length)
+    expect(writtenLock(regions, regionId, keys.at(-1)!)).toBe(firstStartTs + BigInt(keys.length - 1))
   })
 
   it('does not resurrect a lock whose removal was proposed before', async () => {
@@ -98,7 +112,7 @@ describe('a region during a leader transfer', () => {
     await regions.transferAway(regionId)
     await removed
     expect(writtenLock(regions.otherStore, regionId, 'a')).toBe(undefined)
-    expect(writtenLock(regions.otherStore, regionId, 'b')).toBe(11n)
+    expect(writtenLock(regions.otherStore, regionId, 'b')).toBe(firstStartTs + 1n)
   })
 
   it('does not resurrect a lock whose removal was proposed after the locks were written', async () => {
@@ -129,22 +143,22 @@ describe('a region during a leader transfer', () => {
     await regions.failTransfer(regionId)
     expect(acquire(locks, 'b')).toBe('acquired')
     expect(keysOf(locks)).toBe('a b')
-    expect(writtenLock(regions, regionId, 'a')).toBe(10n)
+    expect(writtenLock(regions, regionId, 'a')).toBe(firstStartTs)
   })
 
   it('may be split meanwhile, and its locks go to both regions', async () => {
     const { locksOf, regions, writtenLock } = openLockedRegions()
     acquire(locksOf(regionId), 'a', 'z')
-    const split = regions.split(regionId, text('m'), ids)
+    const split = regions.split(regionId, text('m'), leftIds)
     const moved = regions.transferAway(regionId)
     await split
-    expect(keysOf(locksOf(5))).toBe('a')
-    expect(acquire(locksOf(5), 'b')).toBe('acquired')
+    expect(keysOf(locksOf(leftId))).toBe('a')
+    expect(acquire(locksOf(leftId), 'b')).toBe('acquired')
     // The region knew of no split when it wrote its locks, so the write and the transfer fail.
     await expect(moved).rejects.toBeInstanceOf(EpochNotMatchError)
     expect(acquire(locksOf(regionId), 'y')).toBe('acquired')
     await regions.transferAway(regionId)
-    expect(writtenLock(regions.otherStore, regionId, 'z')).toBe(11n)
+    expect(writtenLock(regions.otherStore, regionId, 'z')).toBe(firstStartTs + 1n)
   })
 })
 
@@ -152,8 +166,8 @@ describe('a region that is split', () => {
   it('gives each new region its locks', async () => {
     const { locksOf, regions } = openLockedRegions()
     acquire(locksOf(regionId), 'a', 'm', 'z')
-    await regions.split(regionId, text('m'), ids)
-    expect(keysOf(locksOf(5))).toBe('a')
+    await regions.split(regionId, text('m'), leftIds)
+    expect(keysOf(locksOf(leftId))).toBe('a')
     expect(keysOf(locksOf(regionId))).toBe('m z')
   })
 
@@ -161,7 +175,7 @@ describe('a region that is split', () => {
     const { locksOf, regions } = openLockedRegions()
     const locks = locksOf(regionId)
     acquire(locks, 'a')
-    await regions.split(regionId, text('m'), ids)
+    await regions.split(regionId, text('m'), leftIds)
     expect(() => locks.get(text('a'))).toThrow(EpochNotMatchError)
     expect(() => keysOf(locks)).toThrow(EpochNotMatchError)
     expect(acquire(locks, 'b')).toBe('rejected')
@@ -173,37 +187,42 @@ describe('a region that is split', () => {
     acquire(locks, 'a', 'b', 'y', 'z')
     const written = locks.beginRemoval([text('a'), text('z')])
     const rejected = locks.beginRemoval([text('b'), text('y')])
-    await regions.split(regionId, text('m'), ids)
-    expect(keysOf(locksOf(5))).toBe('a b')
+    await regions.split(regionId, text('m'), leftIds)
+    expect(keysOf(locksOf(leftId))).toBe('a b')
     written?.finish()
     rejected?.undo()
-    expect(keysOf(locksOf(5))).toBe('b')
+    expect(keysOf(locksOf(leftId))).toBe('b')
     expect(keysOf(locksOf(regionId))).toBe('y')
-    await regions.transferAway(5)
-    expect(writtenLock(regions.otherStore, 5, 'b')).toBe(11n)
+    await regions.transferAway(leftId)
+    expect(writtenLock(regions.otherStore, leftId, 'b')).toBe(firstStartTs + 1n)
   })
 
   it('loses what has moved to a region that another store leads first', async () => {
     const { telemetry, values } = recordedTelemetry()
     const { table, locksOf, regions } = openLockedRegions({ telemetry })
     acquire(locksOf(regionId), 'a', 'z')
-    const created = { ...wholeRegion, id: 5, endKey: text('m') }
+    const created = { ...wholeRegion, id: leftId, endKey: text('m') }
     const region = { ...wholeRegion, startKey: text('m'), epoch: { confVer: 1, version: 2 } }
     table.observer.onRegionChange?.({ type: 'split', region, created: [created] })
-    expect(values.tikv_pessimistic_lock_memory_size).toBe(100)
-    table.observer.onBecomeLeader?.(created, 8, false)
-    expect(values.tikv_pessimistic_lock_memory_size).toBe(50)
-    expect(keysOf(table.forRegion(created, 8))).toBe('')
+    expect(values.tikv_pessimistic_lock_memory_size).toBe(lockBytes('a') + lockBytes('z'))
+
+    const [term, isFirstLeader] = [8, false]
+    table.observer.onBecomeLeader?.(created, term, isFirstLeader)
+    expect(values.tikv_pessimistic_lock_memory_size).toBe(lockBytes('z'))
+    expect(keysOf(table.forRegion(created, term))).toBe('')
     expect(regions.regions).toHaveLength(1)
   })
 
   it('evicts unclaimed locks when memory is needed', () => {
-    const { table, locksOf } = openLockedRegions({ maxTotalBytes: 100 })
+    const { table, locksOf, regions } = openLockedRegions({ maxTotalBytes: lockBytes('a') + lockBytes('b') })
+    const { term } = regions.snapshot({ regionId })
     acquire(locksOf(regionId), 'a', 'b')
-    const created = { ...wholeRegion, id: 5, endKey: text('m') }
+    // Both locks move to a region that has no leader yet, and they fill the table.
+    const created = { ...wholeRegion, id: leftId, endKey: text('m') }
     const region = { ...wholeRegion, startKey: text('m'), epoch: { confVer: 1, version: 2 } }
     table.observer.onRegionChange?.({ type: 'split', region, created: [created] })
-    expect(acquire(table.forRegion(region, 5), 'x', 'y')).toBe('acquired')
+
+    expect(acquire(table.forRegion(region, term), 'x', 'y')).toBe('acquired')
   })
 })
 
@@ -211,11 +230,11 @@ describe('a region that is merged', () => {
   it('leaves its locks on disk, and those of its target in memory', async () => {
     const { locksOf, regions, writtenLock } = openLockedRegions()
     acquire(locksOf(regionId), 'a', 'z')
-    await regions.split(regionId, text('m'), ids)
+    await regions.split(regionId, text('m'), leftIds)
     const locks = locksOf(regionId)
-    await regions.merge(5, regionId)
+    await regions.merge(leftId, regionId)
     expect(keysOf(locksOf(regionId))).toBe('z')
-    expect(writtenLock(regions, regionId, 'a')).toBe(10n)
+    expect(writtenLock(regions, regionId, 'a')).toBe(firstStartTs)
     expect(writtenLock(regions, regionId, 'z')).toBe(undefined)
     expect(() => locks.get(text('z'))).toThrow(EpochNotMatchError)
   })
@@ -239,8 +258,11 @@ describe('a region whose leadership is lost', () => {
     await regions.loseLeadership(regionId)
     expect(values.tikv_pessimistic_lock_memory_size).toBe(0)
     expect(() => locks.get(text('a'))).toThrow(StaleCommandError)
+
     await regions.winLeadership(regionId)
     expect(keysOf(locksOf(regionId))).toBe('')
+
+    // A command of the earlier term can neither remove nor see the locks of this one.
     acquire(locksOf(regionId), 'b')
     removal?.finish()
     expect(keysOf(locksOf(regionId))).toBe('b')
@@ -249,8 +271,9 @@ describe('a region whose leadership is lost', () => {
   })
 
   it('returns no locks to a command from another term', () => {
-    const { table } = openLockedRegions()
-    const locks = table.forRegion(wholeRegion, 4)
+    const { table, regions } = openLockedRegions()
+    const { term } = regions.snapshot({ regionId })
+    const locks = table.forRegion(wholeRegion, term - 1)
     expect(() => locks.get(text('a'))).toThrow(StaleCommandError)
     expect(() => keysOf(locks)).toThrow(StaleCommandError)
     expect(acquire(locks, 'a')).toBe('rejected')

@@ -3,6 +3,7 @@ import { WaitForGraph } from '@stratakv/pessimistic-lock'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
+/** Transaction `startTs` waits for `waitsForTs` to release `key`. The hash of a key is the key itself. */
 const edge = (startTs: number, waitsForTs: number, key = 0): WaitForEdge => ({
   startTs: BigInt(startTs),
   waitsForTs: BigInt(waitsForTs),
@@ -23,6 +24,7 @@ describe('the wait-for graph', () => {
     const graph = new WaitForGraph()
     graph.detect(edge(1, 2), 0)
     expect(graph.detect(edge(2, 1), 0)).toBeDefined()
+    // With an edge from 2 to 1, these two would form a cycle.
     expect(graph.detect(edge(3, 2), 0)).toBe(undefined)
     expect(graph.detect(edge(1, 3), 0)).toBe(undefined)
     expect(graph.edges).toEqual([edge(1, 2), edge(1, 3), edge(3, 2)])
@@ -47,13 +49,17 @@ describe('the wait-for graph', () => {
   })
 
   it('expires an edge that is not registered again in time', () => {
-    const graph = new WaitForGraph({ edgeTtlMs: 100 })
+    const [edgeTtlMs, refreshedAt] = [100, 60]
+    const expiresAt = refreshedAt + edgeTtlMs
+    const graph = new WaitForGraph({ edgeTtlMs })
     graph.detect(edge(1, 2), 0)
-    graph.detect(edge(1, 2), 60)
-    expect(graph.detect(edge(2, 1), 159)).toBeDefined()
-    expect(graph.detect(edge(2, 1), 160)).toBe(undefined)
+    graph.detect(edge(1, 2), refreshedAt)
+    expect(graph.detect(edge(2, 1), expiresAt - 1), 'deadlock just before the expiry').toBeDefined()
+    expect(graph.detect(edge(2, 1), expiresAt), 'deadlock at the expiry').toBe(undefined)
+
+    // A shorter TTL also applies to the edge that was just added.
     graph.edgeTtlMs = 10
-    graph.detect(edge(5, 6), 170)
+    graph.detect(edge(5, 6), expiresAt + graph.edgeTtlMs)
     expect(graph.edges).toEqual([edge(5, 6)])
   })
 
@@ -63,6 +69,8 @@ describe('the wait-for graph', () => {
     expect(graph.detect(edge(3, 4), 0)).toBe(undefined)
     expect(graph.detect(edge(2, 1), 0)).toBeDefined()
     expect(graph.edges).toEqual([edge(1, 2)])
+
+    // The first edge has expired, which makes room.
     graph.detect(edge(3, 4), 100)
     expect(graph.edges).toEqual([edge(3, 4)])
   })
@@ -70,7 +78,7 @@ describe('the wait-for graph', () => {
   it('does not revive an expired edge when a new one joins the same transactions', () => {
     const graph = new WaitForGraph({ edgeTtlMs: 50 })
     graph.detect(edge(1, 2, 1), 40)
-    // Expired edges are swept now, and next at 100.
+    // Expired edges are swept now, and next at 100. So the first edge, which expires at 90, is still stored at 95.
     graph.detect(edge(3, 4), 50)
     graph.detect(edge(1, 2, 0), 95)
     expect(graph.edges).toEqual([edge(3, 4), edge(1, 2, 0)])

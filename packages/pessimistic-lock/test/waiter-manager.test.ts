@@ -6,6 +6,8 @@ import { openLeader } from './support/detectors.ts'
 import { text } from './support/locked-regions.ts'
 import { recordedTelemetry } from './support/recorded-telemetry.ts'
 
+const [defaultWaitTimeoutMs, defaultWakeUpDelayMs] = [1_000, 20]
+
 function open(options?: WaiterManagerOptions) {
   const clock = simulatedClock()
   const detector = openLeader(clock)
@@ -19,14 +21,16 @@ function open(options?: WaiterManagerOptions) {
     detector,
     waits,
     values,
-    /** `<transaction> at <time>: <end>`, in the order of the ends. */
+    /** `<transaction> at <time>: <end>`, in the order of the ends. A release ends in `by <holder> at <commit ts>`. */
     ends,
+    /** Transaction `startTs` waits for `key`, which `lockTs` holds. */
     wait(startTs: bigint, key: string, lockTs: bigint, wait: Partial<LockWait> = {}) {
       const [deadline, isFirstLock, tag] = [Number.POSITIVE_INFINITY, false, new Uint8Array(0)]
       waits.wait({ key: text(key), startTs, lockTs, deadline, isFirstLock, tag, ...wait }).then((end) => {
         ends.push(`${startTs} at ${clock.now()}: ${describeEnd(end)}`)
       })
     },
+    /** Transaction `startTs` commits at `commitTs`, or rolls back if that is 0. */
     release: (startTs: bigint, commitTs: bigint, ...keys: string[]) =>
       waits.release({ startTs, commitTs, keys: keys.map(text) }),
   }
@@ -41,8 +45,8 @@ describe('lock waits', () => {
     await clock.advance(1_000)
     expect(ends).toEqual([
       '20 at 100: released by 10 at 15',
-      '22 at 120: released by 10 at 15',
-      '21 at 120: released by 10 at 15',
+      `22 at ${100 + defaultWakeUpDelayMs}: released by 10 at 15`,
+      `21 at ${100 + defaultWakeUpDelayMs}: released by 10 at 15`,
     ])
     clock.assertIdle()
   })
@@ -61,8 +65,9 @@ describe('lock waits', () => {
     expect(ends).toEqual([
       '20 at 0: released by 10 at 15',
       '21 at 100: released by 20 at 25',
-      '22 at 1000: released by 20 at 25',
-      '23 at 1100: timeout',
+      // A wait that has seen a release reports that at its deadline, and not a timeout.
+      `22 at ${defaultWaitTimeoutMs}: released by 20 at 25`,
+      `23 at ${100 + defaultWaitTimeoutMs}: timeout`,
     ])
     clock.assertIdle()
   })
@@ -72,6 +77,7 @@ describe('lock waits', () => {
     for (const startTs of [20n, 21n]) wait(startTs, 'a', 10n)
     release(10n, 15n, 'a')
     waits.onAcquired!({ startTs: 20n, keys: [text('a')] })
+    // 21 now waits for 20, so this closes a cycle.
     wait(20n, 'b', 21n)
     await clock.advance(100)
     expect(ends).toEqual(['20 at 0: released by 10 at 15', '20 at 0: deadlock'])
@@ -99,9 +105,11 @@ describe('lock waits', () => {
     for (let startTs = 2n; startTs <= 500n; startTs++) wait(startTs, 'a', 1n)
     release(1n, 0n, 'a')
     waits.onAcquired!({ startTs: 2n, keys: [text('a')] })
+    // The previous holder and the new one each wait for a transaction at the end of the queue.
     wait(1n, 'b', 499n)
     wait(2n, 'c', 500n)
     await clock.advance(900)
+    // The edges of a long queue move to the new holder in batches, so the cycle is found a little later.
     expect(ends).toEqual(['2 at 0: released by 1 at 0', '500 at 20: deadlock'])
     waits.close()
     clock.assertIdle()
@@ -115,7 +123,8 @@ describe('lock waits', () => {
   })
 
   it('never last longer because of a release', async () => {
-    const { clock, wait, release, ends } = open({ wakeUpDelayMs: 50 })
+    const wakeUpDelayMs = 50
+    const { clock, wait, release, ends } = open({ wakeUpDelayMs })
     wait(20n, 'a', 10n)
     wait(21n, 'a', 10n, { deadline: 30 })
     wait(22n, 'a', 10n)
@@ -127,9 +136,11 @@ describe('lock waits', () => {
     await clock.advance(1_000)
     expect(ends).toEqual([
       '20 at 10: released by 10 at 15',
+      // Its own deadline comes before the delayed wake-up.
       '21 at 30: released by 10 at 15',
       '22 at 40: released by 20 at 0',
-      '23 at 60: released by 20 at 0',
+      // The delay counts from the first release. The second does not restart it.
+      `23 at ${10 + wakeUpDelayMs}: released by 20 at 0`,
     ])
   })
 
@@ -173,7 +184,7 @@ describe('lock waits', () => {
     ])
     expect(values['tikv_lock_manager_wait_table_status txns']).toBe(2)
     expect(values['tikv_lock_manager_wait_table_status locks']).toBe(1)
-    await clock.advance(1_000)
+    await clock.advance(defaultWaitTimeoutMs)
     expect(waits.activeWaits).toEqual([])
     expect(values['tikv_lock_manager_wait_table_status txns']).toBe(0)
   })

@@ -64,7 +64,7 @@ export function openLockedRegions({
   }
 }
 
-/** The keys of all locks. */
+/** The keys of all locks, separated by spaces. */
 export function keysOf(locks: MemoryLocks): string {
   return locks
     .scan(emptyBytes, emptyBytes, 1_000)
@@ -72,6 +72,9 @@ export function keysOf(locks: MemoryLocks): string {
     .join(' ')
 }
 
+export const firstStartTs = 10n
+
+/** Locks each key for a transaction of its own. Their start timestamps count up from {@link firstStartTs}. */
 export function acquire(locks: MemoryLocks, ...keys: string[]): 'acquired' | 'rejected' {
-  return locks.acquire(keys.map((key, at) => ({ key: text(key), lock: lockOf(BigInt(at + 10)) })))
+  return locks.acquire(keys.map((key, at) => ({ key: text(key), lock: lockOf(firstStartTs + BigInt(at)) })))
 }
