@@ -50,14 +50,16 @@ describe('key modes', () => {
 
   it('rejects keys of other modes with the messages that clients match', () => {
     const version = v2()
-    expect(() => version.checkKeys(2, 'raw', 'raw_get', [ascii('t_a')])).toThrow(
+    const [v1Request, v2Request] = [0, 2]
+    const [tidbKey, txnKey] = [ascii('t_a'), ascii('x\0\0\0a')]
+    expect(() => version.checkKeys(v2Request, 'raw', 'raw_get', [tidbKey])).toThrow(
       'Key mode mismatched with the request mode, cmd: raw_get, storage: V2, key: 745F61',
     )
-    expect(() => version.checkRanges(2, 'raw', 'raw_scan', [{ start: ascii('r'), end: emptyBytes }])).toThrow(
+    expect(() => version.checkRanges(v2Request, 'raw', 'raw_scan', [{ start: ascii('r'), end: emptyBytes }])).toThrow(
       'Key mode mismatched with the request mode, cmd: raw_scan, storage: V2, range: (Some("72"), None)',
     )
-    expect(() => version.checkKeys(0, 'txn', 'prewrite', [ascii('x\0\0\0a')])).toThrow(KeyModeError)
-    expect(() => version.checkKeys(2, 'txn', 'prewrite', [ascii('t_a')])).toThrow(KeyModeError)
+    expect(() => version.checkKeys(v1Request, 'txn', 'prewrite', [txnKey])).toThrow(KeyModeError)
+    expect(() => version.checkKeys(v2Request, 'txn', 'prewrite', [tidbKey])).toThrow(KeyModeError)
     expect(() => version.rawColumnFamily('default')).toThrow('cf is deprecated in API V2, cf name: default')
   })
 })

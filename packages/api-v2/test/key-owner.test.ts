@@ -20,6 +20,8 @@ import {
 const bytes = (text: string) => Uint8Array.from(text, (character) => character.charCodeAt(0))
 const boundary = (text: string) => encodeBytes(bytes(text))
 const range = (start: string, end: string) => ({ start: bytes(start), end: bytes(end) })
+// A key of a keyspace starts with its mode, `r` for raw or `x` for transactional, and three bytes of keyspace id.
+// TiDB's keys start with `m` or `t`.
 const txnOwner = ownerOfKey(bytes('x\0\0\x07'))
 
 it('lists the ranges of the modes in key order', () => {

@@ -38,9 +38,11 @@ describe('API V1', () => {
 
   it('accepts any key and any range, including an unbounded one', () => {
     const version = v1()
-    version.checkKeys(0, 'txn', 'kv_get', [new Uint8Array(), Uint8Array.of(0xff)])
-    version.checkRanges(0, 'raw', 'raw_scan', [{ start: new Uint8Array(), end: new Uint8Array() }])
-    expect(thrownBy(() => version.checkKeys(0, 'raw', 'raw_get', [Uint8Array.of(0x74)]))).toBe(undefined)
+    const v1Request = 0
+    const unbounded = { start: new Uint8Array(), end: new Uint8Array() }
+    expect(() => version.checkKeys(v1Request, 'txn', 'kv_get', [new Uint8Array(), Uint8Array.of(0xff)])).not.toThrow()
+    expect(() => version.checkKeys(v1Request, 'raw', 'raw_get', [Uint8Array.of(0x74)])).not.toThrow()
+    expect(() => version.checkRanges(v1Request, 'raw', 'raw_scan', [unbounded])).not.toThrow()
   })
 
   it('keeps clients out of the raft column family', () => {
