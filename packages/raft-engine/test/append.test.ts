@@ -10,7 +10,7 @@ const open = (fileSystem: FileSystem) =>
     { fileSystem, clock },
     { directory: '/log', targetFileSize: KiB(1), purgeThreshold: KiB(2), batchCompressionThreshold: 0 },
   )
-const one = [Uint8Array.of(1)]
+const oneEntry = [Uint8Array.of(1)]
 
 describe('append', () => {
   it('numbers concurrent calls in order, copies their entries and syncs them', async () => {
@@ -31,19 +31,21 @@ describe('append', () => {
     await log.write([{ type: 'compact', regionId: 1, index: 11 }], { sync: true })
     await log.purge()
     await log.close()
-    expect(await (await open(disk)).append(1, one)).toBe(11)
+    expect(await (await open(disk)).append(1, oneEntry)).toBe(11)
   })
 
   it('sees a compaction or a clean that is still pending', async () => {
     const log = await open(newDisk(1))
-    const [first, , second, , third] = await Promise.all([
-      log.append(1, [...one, ...one]),
+    const [first, , afterCompaction, , afterClean] = await Promise.all([
+      log.append(1, [...oneEntry, ...oneEntry]),
       log.write([{ type: 'compact', regionId: 1, index: 3 }], { sync: false }),
-      log.append(1, one),
+      log.append(1, oneEntry),
       log.write([{ type: 'clean', regionId: 1 }], { sync: false }),
-      log.append(1, one),
+      log.append(1, oneEntry),
     ])
-    expect([first, second, third]).toEqual([1, 3, 1])
+    expect(first).toBe(1)
+    expect(afterCompaction, 'a compacted log continues').toBe(3)
+    expect(afterClean, 'a cleaned log restarts').toBe(1)
   })
 
   it('gives the index of a failed call to the next one', async () => {
@@ -61,7 +63,7 @@ describe('append', () => {
   })
 
   it('rejects the region that sync markers clean', async () => {
-    await expect((await open(newDisk(1))).append(syncMarkerRegionId, one)).rejects.toThrow(InvalidArgumentError)
+    await expect((await open(newDisk(1))).append(syncMarkerRegionId, oneEntry)).rejects.toThrow(InvalidArgumentError)
   })
 
   it.each([[[]], [['text']], [Uint8Array.of(1)]])('rejects the entries %o', async (entries) => {
@@ -77,7 +79,7 @@ it('by default, the log shares no bytes with its caller', async () => {
   await written
   const read = await log.entry(1, 1)
   read!.fill(3)
-  expect(await log.entries(1, 1, 2)).toEqual(one)
+  expect(await log.entries(1, 1, 2)).toEqual(oneEntry)
 })
 
 it('rejects a misspelt listener, and reads with invalid numbers', async () => {

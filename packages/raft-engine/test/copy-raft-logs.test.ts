@@ -77,7 +77,7 @@ describe('copyRaftLogs', () => {
           await source.close()
           // Durable once it resolves: a power failure loses nothing.
           const afterCut = await onDisk(disk.cloneAfterPowerFailure())
-          expect([seed, ...(await describeRaftLog(afterCut))]).toEqual([seed, ...state])
+          expect(await describeRaftLog(afterCut), `seed ${seed}, in Raft Engine`).toEqual(state)
           expect(await isUnfinishedCopy(afterCut)).toBe(false)
           await afterCut.close()
           const path = join(directory, `target-${seed}`)
@@ -85,7 +85,7 @@ describe('copyRaftLogs', () => {
           await copyRaftLogs(middle, target)
           await Promise.all([middle.close(), target.close()])
           const again = await openKvRaftLog({ engine: await open(path) })
-          expect([seed, ...(await describeRaftLog(again))]).toEqual([seed, ...state])
+          expect(await describeRaftLog(again), `seed ${seed}, copied back`).toEqual(state)
           await again.close()
         }
       }),
@@ -95,10 +95,11 @@ describe('copyRaftLogs', () => {
   it('limits batches to the requested size for any log shape, and reports progress', async () => {
     const source = createMemoryRaftLog()
     const entries = (count: number, length: number) => Array.from({ length: count }, () => new Uint8Array(length))
+    const [bytesPerBatch, largeEntryBytes] = [1000, 5000]
     await source.write(
       [
         append(1, 5, entries(1000, 10)),
-        append(2, 1, entries(3, 5000)),
+        append(2, 1, entries(3, largeEntryBytes)),
         append(3, 7, entries(2500, 0)),
         putKey(4, new Uint8Array(900).fill(7)),
         putKey(4, new Uint8Array(901).fill(7)),
@@ -117,17 +118,19 @@ describe('copyRaftLogs', () => {
     }
     const seen: number[] = []
     const progress = await copyRaftLogs(source, target, {
-      bytesPerBatch: 1000,
+      bytesPerBatch,
       onProgress: ({ entriesDone }) => seen.push(entriesDone),
     })
     expect(progress).toEqual({
       regionsDone: 4,
       regionsTotal: 4,
-      entriesDone: 3503,
-      entriesTotal: 3503,
-      bytesDone: 10_000 + 15_000 + 2 * 1801,
+      entriesDone: 1000 + 3 + 2500,
+      entriesTotal: 1000 + 3 + 2500,
+      // `putKey` uses its key as the value too.
+      bytesDone: 1000 * 10 + 3 * largeEntryBytes + 2 * (900 + 901),
     })
-    expect(Math.max(...batchBytes)).toBeLessThan(1000 + 5000 + 10)
+    // A batch may exceed its size by the entry that fills it.
+    expect(Math.max(...batchBytes)).toBeLessThan(bytesPerBatch + largeEntryBytes + 10)
     expect(batchBytes.length).toBeGreaterThan(15)
     expect(seen).toEqual(seen.toSorted((left, right) => left - right))
     expect(await describeRaftLog(inner)).toEqual(await describeRaftLog(source))
@@ -170,7 +173,7 @@ describe('copyRaftLogs', () => {
         changed ??= source.write([change], unsynced)
       }
       const error = await caught(() => copyRaftLogs(source, target, { bytesPerBatch: 300, onProgress }))
-      expect([change.type, error]).toEqual([change.type, expect.objectContaining({ code: 'RAFT_LOG_SOURCE_CHANGED' })])
+      expect(error, change.type).toHaveProperty('code', 'RAFT_LOG_SOURCE_CHANGED')
       await changed
       expect(await isUnfinishedCopy(target)).toBe(true)
     }
@@ -217,10 +220,10 @@ describe('an interrupted copy', () => {
         const found = await describeRaftLog(after)
         if (!isUnfinished && found.length > 0) {
           completeCount++
-          expect([where, ...found]).toEqual([where, ...state])
+          expect(found, where).toEqual(state)
         } else {
           await copyRaftLogs(source, after, { bytesPerBatch: 700 })
-          expect([where, ...(await describeRaftLog(after))]).toEqual([where, ...state])
+          expect(await describeRaftLog(after), where).toEqual(state)
           expect(await isUnfinishedCopy(after)).toBe(false)
         }
         await after.close()

@@ -4,13 +4,19 @@ import { describeRaftLog } from '@stratakv/core/internal/compliance'
 import type { MemoryDisk } from '@stratakv/memory'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { batchHeaderBytes, decodeBatchHeader } from '../src/format/batch-header.ts'
+import { fileHeaderBytes } from '../src/format/file-header.ts'
 import { openRaftEngine, type RaftEngine, type RaftEngineOptions, type RecoveryMode } from '../src/index.ts'
 import { clock, newDisk } from './crash/log-workload.ts'
+import { readFile } from './tools/log-fixture.ts'
 
 const directory = '/log'
 const modes: readonly RecoveryMode[] = ['absolute-consistency', 'tolerate-tail-corruption', 'tolerate-any-corruption']
 
-/** Writes a log of three regions with at least three append files and many batches in each. Nothing is purged. */
+/**
+ * Writes 40 entries to three regions in turn, which fill at least three append files. Nothing is purged. Returns the
+ * contents of the log after each write.
+ */
 async function writeLog(disk: MemoryDisk, options: Partial<RaftEngineOptions> = {}): Promise<string[]> {
   const engine = await open(disk, options)
   const states: string[] = []
@@ -54,6 +60,16 @@ async function edit(disk: MemoryDisk, path: string, how: (bytes: Uint8Array) => 
   await file.close()
 }
 
+/** The offsets at which the file header and each batch of a file end. */
+function batchBoundaries(file: Uint8Array): number[] {
+  const offsets = [fileHeaderBytes(2)]
+  for (;;) {
+    const header = decodeBatchHeader(file, offsets.at(-1)!)
+    if ('errorKind' in header) return offsets
+    offsets.push(offsets.at(-1)! + header.totalBytes)
+  }
+}
+
 /** Opens and reads the log. Returns its contents as a string, or `error` if it is corrupt. */
 async function outcome(disk: MemoryDisk, recoveryMode: RecoveryMode): Promise<string> {
   let engine: RaftEngine
@@ -93,7 +109,7 @@ describe('a corrupt log', () => {
       const disk = newDisk(seed)
       const states = await writeLog(disk)
       await edit(disk, fileName(1 + randomBelow(random, 2)), (bytes) => flipped(bytes, random))
-      for (const mode of modes.slice(0, 2)) {
+      for (const mode of ['absolute-consistency', 'tolerate-tail-corruption'] as const) {
         // Recovery verifies only the items, so a flip in an entry is detected on read.
         expect(['error', states.at(-1)]).toContain(await outcome(disk.cloneAfterPowerFailure(), mode))
       }
@@ -105,17 +121,21 @@ describe('a corrupt log', () => {
       const disk = newDisk(seed)
       const states = await writeLog(disk)
       const last = (await appendSeqs(disk)).at(-1)!
+      // Without the record of a clean close, the log looks as it does after a crash.
       await disk.remove(`${directory}/BOUNDS`)
       await disk.syncDirectory(directory)
-      let cutAt = 0
+      let isCutBetweenBatches = false
       await edit(disk, fileName(last), (bytes) => {
-        cutAt = randomBelow(random, bytes.length)
+        const cutAt = randomBelow(random, bytes.length)
+        isCutBetweenBatches = batchBoundaries(bytes).includes(cutAt)
         return bytes.slice(0, cutAt)
       })
+
       expect(states).toContain(await outcome(disk.cloneAfterPowerFailure(), 'tolerate-tail-corruption'))
       expect(states).toContain(await outcome(disk.cloneAfterPowerFailure(), 'tolerate-any-corruption'))
       // Truncation between two batches is indistinguishable from a log that ended there.
-      expect(['error', ...states]).toContain(await outcome(disk.cloneAfterPowerFailure(), 'absolute-consistency'))
+      const strict = await outcome(disk.cloneAfterPowerFailure(), 'absolute-consistency')
+      expect(isCutBetweenBatches ? states : ['error']).toContain(strict)
     })
   })
 
@@ -140,10 +160,11 @@ describe('a corrupt log', () => {
     expect(await outcome(disk.cloneAfterPowerFailure(), 'tolerate-tail-corruption')).toBe('error')
     // The files after the gap form a valid log that starts later.
     const engine = await open(disk.cloneAfterPowerFailure(), { recoveryMode: 'tolerate-any-corruption' })
-    expect([engine.lastIndex(1), engine.lastIndex(2)]).toEqual([14, 13])
     expect(engine.firstIndex(1)).toBeGreaterThan(1)
+    expect(states).toHaveLength(40)
+    expect(engine.lastIndex(1)).toBe(Math.ceil(40 / 3))
+    expect(engine.lastIndex(2)).toBe(Math.floor(40 / 3))
     await engine.close()
-    expect(states.length).toBe(40)
   })
 
   it('with the same file in both directories is rejected', async () => {
@@ -163,9 +184,9 @@ describe('a corrupt log', () => {
       })
       await engine.close()
       await edit(disk, fileName(1), (bytes) => bytes.map((byte) => byte ^ 0x5a))
-      const before = (await disk.stat(fileName(1)))!.sizeBytes
+      const before = await readFile(disk, fileName(1))
       expect(await outcome(disk, mode)).toBe('error')
-      expect((await disk.stat(fileName(1)))!.sizeBytes).toBe(before)
+      expect(await readFile(disk, fileName(1))).toEqual(before)
     }
   })
 
@@ -174,7 +195,9 @@ describe('a corrupt log', () => {
       const disk = newDisk(1)
       await writeLog(disk)
       const last = (await appendSeqs(disk)).at(-1)!
-      await edit(disk, fileName(last), (bytes) => bytes.slice(0, 61).fill(3, 60, 61))
+      // The version is the last field of the shortest header.
+      const headerBytes = fileHeaderBytes(1)
+      await edit(disk, fileName(last), (bytes) => bytes.slice(0, headerBytes).with(headerBytes - 1, 3))
       expect(await outcome(disk, mode)).toBe('error')
     }
   })
@@ -182,8 +205,8 @@ describe('a corrupt log', () => {
   it('with corrupt entries in an old file opens, and fails when they are read', async () => {
     const disk = newDisk(1)
     await writeLog(disk)
-    // The first batch's entries follow the file header (69 bytes) and the batch header (16 bytes).
-    await edit(disk, fileName(1), (bytes) => bytes.with(69 + 16 + 20, bytes[69 + 16 + 20]! ^ 1))
+    const inFirstEntry = fileHeaderBytes(2) + batchHeaderBytes + 20
+    await edit(disk, fileName(1), (bytes) => bytes.with(inFirstEntry, bytes[inFirstEntry]! ^ 1))
     const engine = await open(disk)
     const rejected = await Promise.resolve(engine.entry(1, 1)).then(
       () => undefined,

@@ -6,13 +6,15 @@ import { describe, expect, it, vi } from 'vitest'
 import { openRaftEngine, type RaftEngine, type RaftEngineDeps } from '../src/index.ts'
 
 const [small, large] = [Uint8Array.of(1), new Uint8Array(20_000).fill(7)]
+const compressionLevel = 3
 
+/** Returns a function that opens the same log each time. */
 function opener() {
   const fileSystem = createMemoryDisk({ random: seededRandom(1) })
   return (deps: Partial<RaftEngineDeps> = {}) =>
     openRaftEngine(
       { fileSystem, clock: systemClock(), ...deps },
-      { directory: '/log', batchCompressionThreshold: 8192, compressionLevel: 3, recoveryMode: 'absolute-consistency' },
+      { directory: '/log', batchCompressionThreshold: 8192, compressionLevel, recoveryMode: 'absolute-consistency' },
     )
 }
 
@@ -52,9 +54,8 @@ describe('a custom checksum or compressor', () => {
     compressInto.mockClear()
     decompress.mockClear()
     await append(log, 1, large)
-    expect(compressInto.mock.calls.map(([data, , , acceleration]) => [data.length, acceleration])).toEqual([
-      [20_000, 3],
-    ])
+    const calls = compressInto.mock.calls.map(([data, , , acceleration]) => ({ bytes: data.length, acceleration }))
+    expect(calls).toEqual([{ bytes: large.length, acceleration: compressionLevel }])
     expect(await log.entry(1, 1)).toEqual(large)
     expect(decompress).toHaveBeenCalledTimes(1)
     await log.close()

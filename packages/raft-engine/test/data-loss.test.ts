@@ -6,6 +6,7 @@ import { InterceptedFileSystem } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import { openRaftEngine, type RaftEngine, type RaftEngineOptions } from '../src/index.ts'
 import { clock } from './crash/log-workload.ts'
+import { indexRange } from './index-range.ts'
 
 /** Ways in which other engines of this format have lost data. Each has a test here. */
 describe('known data-loss scenarios', () => {
@@ -58,7 +59,7 @@ describe('known data-loss scenarios', () => {
     await engine.close()
   })
 
-  it('a write that does not fit leaves no bytes behind, which would block recovery', async () => {
+  it('a write that would leave a gap leaves no bytes behind, which would block recovery', async () => {
     const disk = newDisk()
     const engine = await open(disk)
     await engine.write([{ type: 'append', regionId: 1, firstIndex: 5, entries: [entry(1)] }], unsynced)
@@ -66,7 +67,10 @@ describe('known data-loss scenarios', () => {
     const hole = engine.write([{ type: 'append', regionId: 1, firstIndex: 9, entries: [entry(1)] }], { sync: true })
     await expect(hole).rejects.toHaveProperty('code', 'RAFT_LOG_GAP')
     expect(engine.usedBytes()).toBe(used)
-    await (await reopened(engine, disk)).close()
+
+    const recovered = await reopened(engine, disk)
+    expect(indexRange(recovered, 1)).toEqual({ first: 5, last: 5 })
+    await recovered.close()
   })
 
   it('an invalid write does not fail the other writes of its group', async () => {
@@ -79,7 +83,7 @@ describe('known data-loss scenarios', () => {
       engine.write([{ type: 'put', regionId: 1, key: new Uint8Array(0), value: key }], unsynced),
       engine.write([{ type: 'append', regionId: 2, firstIndex: 1, entries: [entry(1)] }], unsynced),
     ])
-    expect(outcomes.map(({ status }) => status[0])).toEqual(['f', 'r', 'r', 'r', 'f'])
+    expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'rejected', 'rejected', 'fulfilled'])
     expect(engine.regions()).toEqual([1, 2])
     await engine.close()
   })
@@ -106,7 +110,7 @@ describe('known data-loss scenarios', () => {
     await engine.write([{ type: 'compact', regionId: 1, index: 8 }], unsynced)
     await purgeAll(engine)
     engine = await reopened(engine, disk)
-    expect([engine.firstIndex(1), engine.lastIndex(1)]).toEqual([8, 10])
+    expect(indexRange(engine, 1)).toEqual({ first: 8, last: 10 })
     await engine.close()
   })
 
@@ -116,6 +120,7 @@ describe('known data-loss scenarios', () => {
     const entries = Array.from({ length: 10 }, (_, at) => entry(at))
     await engine.write([{ type: 'append', regionId: 1, firstIndex: 1, entries }], unsynced)
     await purgeAll(engine)
+    // The overwrite drops the entries 5 to 10, and the compaction all others.
     await engine.write([{ type: 'append', regionId: 1, firstIndex: 4, entries: [entry(40)] }], unsynced)
     await engine.write([{ type: 'compact', regionId: 1, index: 5 }], unsynced)
     await purgeAll(engine)
@@ -142,7 +147,7 @@ describe('known data-loss scenarios', () => {
     duringPurge = () => engine.write([{ type: 'compact', regionId: 1, index: 5 }], unsynced)
     const cutSeq = engine.stats.appendSpan[1]
     await purgeAll(engine)
-    expect(duringPurge).toBeUndefined()
+    expect(duringPurge, 'the compaction has run').toBeUndefined()
     expect(engine.stats.appendSpan[0]).toBeGreaterThan(cutSeq)
     await engine.close()
     const again = await open(disk)
@@ -161,7 +166,7 @@ describe('known data-loss scenarios', () => {
     engine = await reopened(engine, disk)
     await purgeAll(engine)
     engine = await reopened(engine, disk)
-    expect([engine.firstIndex(1), engine.lastIndex(1)]).toEqual([2, 3])
+    expect(indexRange(engine, 1)).toEqual({ first: 2, last: 3 })
     await engine.close()
   })
 
@@ -173,12 +178,13 @@ describe('known data-loss scenarios', () => {
     await purgeAll(engine)
     await engine.write([{ type: 'clean', regionId: 1 }], unsynced)
     await engine.write([{ type: 'append', regionId: 1, firstIndex: 50, entries: [entry(50)] }], unsynced)
-    await purgeAll(engine)
-    engine = await reopened(engine, disk)
-    expect([engine.firstIndex(1), engine.lastIndex(1), engine.get(1, key)]).toEqual([50, 50, undefined])
-    await purgeAll(engine)
-    engine = await reopened(engine, disk)
-    expect([engine.firstIndex(1), engine.lastIndex(1), engine.get(1, key)]).toEqual([50, 50, undefined])
+
+    for (const round of ['first', 'second']) {
+      await purgeAll(engine)
+      engine = await reopened(engine, disk)
+      expect(indexRange(engine, 1), `after the ${round} purge`).toEqual({ first: 50, last: 50 })
+      expect(engine.get(1, key), `after the ${round} purge`).toBeUndefined()
+    }
     await engine.close()
   })
 
@@ -208,18 +214,17 @@ describe('known data-loss scenarios', () => {
       await engine.write([{ type: 'append', regionId: 1, firstIndex: 1, entries: [entry(at)] }], unsynced)
     }
     const read = async () => Promise.all(engines.map(async (engine) => (await engine.entry(1, 1))![0]))
-    expect([await read(), await read()]).toEqual([
-      [0, 1],
-      [0, 1],
-    ])
+    expect(await read(), 'from the disks').toEqual([0, 1])
+    expect(await read(), 'from the caches').toEqual([0, 1])
     for (const engine of engines) await engine.close()
   })
 
   it('the reserved marker key is rejected', async () => {
     const engine = await open(newDisk())
-    const write = engine.write([{ type: 'put', regionId: 1, key: Uint8Array.of(0x5f, 0x5f, 1), value: key }], unsynced)
-    await expect(write).rejects.toHaveProperty('code', 'RAFT_ENGINE_RESERVED_KEY')
-    await engine.write([{ type: 'put', regionId: 1, key: Uint8Array.of(0x5f, 0x5f), value: key }], unsynced)
+    const markerKey = Uint8Array.of(0x5f, 0x5f, 1)
+    const put = (putKey: Uint8Array) => engine.write([{ type: 'put', regionId: 1, key: putKey, value: key }], unsynced)
+    await expect(put(markerKey)).rejects.toHaveProperty('code', 'RAFT_ENGINE_RESERVED_KEY')
+    await expect(put(markerKey.subarray(0, 2)), 'a prefix of it').resolves.toBeGreaterThan(0)
     await engine.close()
   })
 
@@ -257,10 +262,9 @@ describe('known data-loss scenarios', () => {
     const again = await openRaftEngine({ fileSystem: disk, clock }, options)
     expect((await again.entries(1, 1, 4)).map((bytes) => bytes[0])).toEqual([1, 2, 3])
     await again.close()
-    // Without a spill directory the caller gets the error, and no data is lost.
-    isFull = true
+
+    // Without a spill directory the caller gets the error, and the same write succeeds once there is space.
     await disk.removeDirectory('/log')
-    isFull = false
     const single = await openRaftEngine({ fileSystem, clock }, { directory: '/log', ...small })
     isFull = true
     await expect(
@@ -268,6 +272,7 @@ describe('known data-loss scenarios', () => {
     ).rejects.toBeInstanceOf(NoSpaceError)
     isFull = false
     await single.write([{ type: 'append', regionId: 1, firstIndex: 1, entries: [entry(1)] }], { sync: true })
+    expect(await single.entry(1, 1)).toEqual(entry(1))
     await single.close()
   })
 })

@@ -58,12 +58,17 @@ describe('EntryLocations', () => {
     })
   })
 
-  it('uses 20 to 40 bytes per row, also after shrinking', () => {
+  it('uses 20 to 40 bytes per row while it grows, and up to 80 after shrinking', () => {
+    const rowBytes = 20
     const rows = new EntryLocations()
     const block = { slot: 1, offset: 2, storedBytes: 3, isCompressed: false }
     for (let count = 0; count < 100_000; count++) rows.pushEntries(block, 0, [1], 1)
-    expect(rows.memoryBytes).toBeLessThanOrEqual(100_000 * 40)
-    rows.dropFirst(99_900)
-    expect(rows.memoryBytes).toBeLessThan(100 * 20 * 16)
+    // The capacity is a power of two.
+    expect(rows.memoryBytes / rows.count).toBeGreaterThanOrEqual(rowBytes)
+    expect(rows.memoryBytes / rows.count).toBeLessThanOrEqual(2 * rowBytes)
+
+    // Shrinking leaves room for twice the remaining rows.
+    rows.dropFirst(rows.count - 100)
+    expect(rows.memoryBytes / rows.count).toBeLessThanOrEqual(4 * rowBytes)
   })
 })

@@ -29,6 +29,7 @@ const tornTail = new Uint8Array(40).fill(7)
 
 it('an engine leaks no file or lock at any fault of recovery, writes, purge and close', async () => {
   const options = { directory, spillDirectory, targetFileSize: 1024, purgeThreshold: 2048, prefillForRecycle: true }
+  // The sweep fails each file call in turn, and throws if a file or a lock is still open afterwards.
   const callCount = await sweepFaults(async (faults) => {
     const fileSystem = faults.wrap(await createLog(tornTail))
     await checkLogFormat(fileSystem, directory)

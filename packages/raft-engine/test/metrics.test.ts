@@ -73,7 +73,9 @@ describe('engine instrumentation', () => {
     )
     const key = Uint8Array.of(82)
     const random = seededRandom(7)
-    for (let index = 1; index <= 600; index++) {
+    // Two busy regions that compact, and short-lived ones whose single entry is rewritten and later cleaned.
+    const writeCount = 600
+    for (let index = 1; index <= writeCount; index++) {
       await engine.write(
         [
           {
@@ -94,11 +96,12 @@ describe('engine instrumentation', () => {
     await engine.entries(1, engine.firstIndex(1)!, engine.lastIndex(1)! + 1)
     engine.get(1, key)
     await engine.close()
+
     expect([...declared].sort()).toEqual(names)
     const silent = names.filter((name) => ![...recorded.keys()].some((recorded) => recorded.split(' ')[0] === name))
     expect(silent).toEqual([])
     expect(Math.max(...recorded.get('raft_engine_log_file_count append')!)).toBeGreaterThan(1)
-    expect(recorded.get('raft_engine_write_size')!.length).toBe(600)
+    expect(recorded.get('raft_engine_write_size')).toHaveLength(writeCount)
     expect(recorded.get('raft_engine_write_compression_ratio')!.every((ratio) => ratio > 0 && ratio < 1)).toBe(true)
   })
 
@@ -106,13 +109,18 @@ describe('engine instrumentation', () => {
     const events: string[] = []
     const listener: RaftEngineListener = {
       onFileOpened: (queue, seq) => events.push(`open ${queue} ${seq}`),
-      onAppended: (queue, seq, bytes) => events.push(`write ${queue} ${seq} ${bytes > 0}`),
-      onApplied: (queue, seq) => events.push(`apply ${queue} ${seq} ${engine.lastIndex(1)}`),
+      onAppended: (queue, seq, bytes) => events.push(`write ${queue} ${seq}, ${bytes > 0 ? 'some' : 'no'} bytes`),
+      onApplied: (queue, seq) => events.push(`apply ${queue} ${seq}, last index ${engine.lastIndex(1)}`),
     }
     const disk = createMemoryDisk({ random: seededRandom(1) })
     const engine = await openRaftEngine({ fileSystem: disk, clock, listeners: [listener] }, { directory: '/log' })
     await engine.write([{ type: 'append', regionId: 1, firstIndex: 1, entries: [Uint8Array.of(1)] }], { sync: true })
     await engine.close()
-    expect(events).toEqual(['open rewrite 1', 'open append 1', 'write append 1 true', 'apply append 1 1'])
+    expect(events).toEqual([
+      'open rewrite 1',
+      'open append 1',
+      'write append 1, some bytes',
+      'apply append 1, last index 1',
+    ])
   })
 })

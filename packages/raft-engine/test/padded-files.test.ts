@@ -1,5 +1,6 @@
 import { RaftLogCorruptionError, systemClock } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
+import { fileHeaderBytes } from '../src/format/file-header.ts'
 import { openRaftEngine } from '../src/index.ts'
 import { naiveBatch } from './format/naive-batch.ts'
 import { directory, diskWith, entries, fileBytes, pathOf, payload, writeFile } from './tools/log-fixture.ts'
@@ -33,7 +34,8 @@ describe('a file with padding before its batches', () => {
   })
 
   it('is rejected when the padding does not begin and end with a zero', async () => {
-    for (const at of [69, alignment - 1]) {
+    const [firstPaddingByte, lastPaddingByte] = [fileHeaderBytes(2), alignment - 1]
+    for (const at of [firstPaddingByte, lastPaddingByte]) {
       const file = paddedFile()
       file[at] = 9
       await expect(open(file), `byte ${at}`).rejects.toThrow(RaftLogCorruptionError)

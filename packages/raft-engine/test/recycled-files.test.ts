@@ -35,6 +35,8 @@ it('removes no file while an older one is being renamed', async () => {
   }
   await disk.createDirectory(directory)
   await recycled.recycle(await purged(1), KiB(1))
+
+  // File 1 is being renamed to become file 9. Meanwhile three more are purged, one more than the pool holds.
   const taken = recycled.withRenameLock(async () => {
     const file = await recycled.take(9, header)
     await fileSystem.syncDirectory(directory)
@@ -48,6 +50,8 @@ it('removes no file while an older one is being renamed', async () => {
   const before = await names()
   expect(before).toContain(1)
   expect(before).toContain(2)
+
+  // Only now is the surplus file 2 removed. Removing it earlier would have left a gap after file 1.
   rename()
   expect((await taken)?.path).toBe(`${directory}/${logFileName('append', 9)}`)
   await retired

@@ -50,13 +50,13 @@ describe('an I/O error at any call', () => {
       for (let count = 0; count < writeCount; count++) {
         const changes = generator.changes(model)
         const after = model.copy()
-        const fits = after.write(changes)
+        const isValid = after.write(changes)
         try {
           await engine.write(changes, { sync: generator.below(2) === 0 })
           model.write(changes)
         } catch (error) {
-          if (fits && !isTyped(error)) throw error
-          if (fits && inDoubt === undefined && error instanceof RaftLogError && error.code === 'RAFT_LOG_POISONED')
+          if (isValid && !isTyped(error)) throw error
+          if (isValid && inDoubt === undefined && error instanceof RaftLogError && error.code === 'RAFT_LOG_POISONED')
             inDoubt = after
         }
         if (generator.below(6) === 0) {
@@ -65,7 +65,7 @@ describe('an I/O error at any call', () => {
           })
         }
         if (armed.firedCount > 0 || count % 20 === 0) {
-          expect([operation, ...(await describeRaftLog(engine))]).toEqual([operation, ...model.describe()])
+          expect(await describeRaftLog(engine), `with a failing ${operation}`).toEqual(model.describe())
         }
       }
       await engine.close().catch((error: unknown) => {
@@ -75,8 +75,7 @@ describe('an I/O error at any call', () => {
       const again = await openRaftEngine({ fileSystem: disk, clock }, options)
       const found = await describeRaftLog(again)
       const possible = [model, ...(inDoubt === undefined ? [] : [inDoubt])].map((state) => state.describe())
-      if (!possible.some((state) => state.join('\n') === found.join('\n')))
-        expect([operation, ...found]).toEqual([operation, ...model.describe()])
+      expect(possible, `reopened after a failing ${operation}`).toContainEqual(found)
       await again.close()
     })
   })
@@ -87,10 +86,10 @@ describe('an I/O error at any call', () => {
       const fileSystem = faultyFileSystem(disk, { random })
       const options = { directory: '/log', batchCompressionThreshold: 0 }
       const engine = await openRaftEngine({ fileSystem, clock }, options)
-      // The group's write fails, then the second of the individual retries.
+      // The group's write fails, then one of the individual retries: that of `failingRegion`.
       fileSystem.arm({ on: 'write', nth: 1, times: 1, fault: { type: 'error', errno: 'ENOSPC' } })
-      const second = 1 + randomBelow(random, 5)
-      fileSystem.arm({ on: 'write', nth: second, times: 1, fault: { type: 'error', errno: 'ENOSPC' } })
+      const failingRegion = 1 + randomBelow(random, 5)
+      fileSystem.arm({ on: 'write', nth: failingRegion, times: 1, fault: { type: 'error', errno: 'ENOSPC' } })
       const outcomes = await Promise.allSettled(
         Array.from({ length: 5 }, (_, at) =>
           engine.write([{ type: 'append', regionId: at + 1, firstIndex: 1, entries: [new Uint8Array(100)] }], {
@@ -99,11 +98,11 @@ describe('an I/O error at any call', () => {
         ),
       )
       expect(outcomes.map(({ status }) => status)).toEqual(
-        Array.from({ length: 5 }, (_, at) => (at + 1 === second ? 'rejected' : 'fulfilled')),
+        Array.from({ length: 5 }, (_, at) => (at + 1 === failingRegion ? 'rejected' : 'fulfilled')),
       )
       const rejected = outcomes.find((outcome) => outcome.status === 'rejected')
       expect((rejected as PromiseRejectedResult).reason).toBeInstanceOf(NoSpaceError)
-      const regions = [1, 2, 3, 4, 5].filter((id) => id !== second)
+      const regions = [1, 2, 3, 4, 5].filter((id) => id !== failingRegion)
       expect(engine.regions()).toEqual(regions)
       await engine.close()
       const again = await openRaftEngine({ fileSystem: disk, clock }, options)

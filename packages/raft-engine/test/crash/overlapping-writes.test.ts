@@ -15,6 +15,7 @@ import { faultyFileSystem, forSeeds } from '@stratakv/testkit'
 import { InterceptedFileSystem } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import { openRaftEngine } from '../../src/index.ts'
+import { indexRange } from '../index-range.ts'
 import { anyOptions, LogWorkload, newDisk } from './log-workload.ts'
 
 /** Seeds per test run. To run more: STRATA_SEED=1..5000. */
@@ -70,16 +71,16 @@ describe('concurrent writes', () => {
       for (const { changes, done } of calls) {
         const outcome = await done
         const after = model.copy()
-        const fits = after.write(changes)
+        const isValid = after.write(changes)
         if (outcome.status === 'fulfilled') {
-          expect(fits).toBe(true)
+          expect(isValid).toBe(true)
           model.write(changes)
           continue
         }
         const { reason } = outcome
         const isOfDisk = [NoSpaceError, FileIoError, RaftLogError].some((kind) => reason instanceof kind)
-        if (fits && !isOfDisk) throw reason
-        if (reason instanceof RaftLogError && reason.code === 'RAFT_LOG_POISONED' && fits) {
+        if (isValid && !isOfDisk) throw reason
+        if (reason instanceof RaftLogError && reason.code === 'RAFT_LOG_POISONED' && isValid) {
           inDoubt ??= model.copy()
           inDoubt.write(changes)
         }
@@ -137,28 +138,32 @@ describe('a group that fails while the next is being assembled', () => {
     }) as const
   const synced = { sync: true }
 
-  /** An engine whose first write to the disk waits until the test calls `go`. With `fails` it then fails. */
-  async function held(fails: boolean) {
+  /**
+   * An engine that contains `existing`. Its next write to the disk waits until the test calls `release`, and then has
+   * the given outcome.
+   */
+  async function holdNextWrite(outcome: 'fails' | 'succeeds', existing?: RaftLogChange) {
     const disk = newDisk(1)
-    let go = (): void => {}
+    let release = (): void => {}
     const gate = new Promise<void>((resolve) => {
-      go = resolve
+      release = resolve
     })
     let isHeld = false
     const fileSystem = new InterceptedFileSystem(disk, async (call, run) => {
       if (!isHeld || call.operation !== 'write') return run()
       isHeld = false
       await gate
-      if (fails) throw new NoSpaceError(call.path)
+      if (outcome === 'fails') throw new NoSpaceError(call.path)
       return run()
     })
     const engine = await openRaftEngine({ fileSystem, clock: systemClock() }, { directory: '/log' })
+    if (existing !== undefined) await engine.write([existing], synced)
     isHeld = true
-    return { engine, go }
+    return { engine, release }
   }
 
   it('revalidates the writes that depended on it', async () => {
-    const { engine, go } = await held(true)
+    const { engine, release } = await holdNextWrite('fails')
     const first = engine.write([append(1, 1)], synced)
     await waitTicks(20)
     const outcomes = Promise.allSettled([
@@ -167,51 +172,65 @@ describe('a group that fails while the next is being assembled', () => {
       engine.write([append(2, 1)], synced),
     ])
     await waitTicks(20)
-    go()
+    release()
     // An empty log may start at any index, so the failed write leaves no gap.
     expect((await outcomes).map(({ status }) => status)).toEqual(['rejected', 'fulfilled', 'fulfilled'])
-    expect([engine.firstIndex(1), engine.lastIndex(1), engine.lastIndex(2)]).toEqual([2, 2, 1])
+    expect(indexRange(engine, 1)).toEqual({ first: 2, last: 2 })
+    expect(engine.lastIndex(2)).toBe(1)
     await engine.close()
   })
 
   it('causes a gap error for the append that would have followed it', async () => {
-    const { engine, go } = await held(true)
+    const { engine, release } = await holdNextWrite('fails', append(1, 1))
+    const failing = engine.write([append(1, 2)], synced)
+    await waitTicks(20)
+    const outcomes = Promise.allSettled([failing, engine.write([append(1, 3)], synced)])
+    await waitTicks(20)
+    release()
+
+    expect(await outcomes).toMatchObject([{ reason: expect.any(NoSpaceError) }, { reason: { code: 'RAFT_LOG_GAP' } }])
+    expect(indexRange(engine, 1)).toEqual({ first: 1, last: 1 })
+    await engine.close()
+  })
+
+  it('causes no gap error if it leaves the log empty, which may then start at any index', async () => {
+    const { engine, release } = await holdNextWrite('fails')
     const first = engine.write([append(1, 1, 3), append(2, 1)], synced)
     await waitTicks(20)
     const next = engine.write([{ type: 'compact', regionId: 1, index: 3 }, append(1, 4)], synced)
     const last = engine.write([append(1, 5)], synced)
-    go()
+    release()
     const outcomes = await Promise.allSettled([first, next, last])
     expect(outcomes.map(({ status }) => status)).toEqual(['rejected', 'fulfilled', 'fulfilled'])
-    expect([engine.firstIndex(1), engine.lastIndex(1)]).toEqual([4, 5])
+    expect(indexRange(engine, 1)).toEqual({ first: 4, last: 5 })
     await engine.close()
   })
 
   it('defers validation of a write that is not valid yet', async () => {
-    const { engine, go } = await held(true)
+    const { engine, release } = await holdNextWrite('fails')
     const first = engine.write([append(1, 1, 9), { type: 'compact', regionId: 1, index: 9 }], synced)
     await waitTicks(20)
     // The write is queued behind a compaction that will fail.
     const next = engine.write([append(1, 5)], synced)
     await waitTicks(20)
-    go()
+    release()
     expect((await Promise.allSettled([first, next])).map(({ status }) => status)).toEqual(['rejected', 'fulfilled'])
-    expect([engine.firstIndex(1), engine.lastIndex(1)]).toEqual([5, 5])
+    expect(indexRange(engine, 1)).toEqual({ first: 5, last: 5 })
     await engine.close()
   })
 
   it('rejects a conflicting later write if it succeeds instead', async () => {
-    const { engine, go } = await held(false)
+    const { engine, release } = await holdNextWrite('succeeds')
     const first = engine.write([append(1, 1, 9), { type: 'compact', regionId: 1, index: 9 }], synced)
     await waitTicks(20)
-    const next = engine.write([append(1, 5)], synced)
+    const belowFirst = engine.write([append(1, 5)], synced)
     const gap = engine.write([append(1, 11)], synced)
     const good = engine.write([append(1, 10)], synced)
     await waitTicks(20)
-    go()
-    const outcomes = await Promise.allSettled([first, next, gap, good])
+    release()
+    const outcomes = await Promise.allSettled([first, belowFirst, gap, good])
     expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'rejected', 'fulfilled'])
-    expect([engine.firstIndex(1), engine.lastIndex(1)]).toEqual([9, 10])
+    expect(indexRange(engine, 1)).toEqual({ first: 9, last: 10 })
     await engine.close()
   })
 })

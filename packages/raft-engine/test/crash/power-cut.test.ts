@@ -38,6 +38,7 @@ describe('a power failure', () => {
       for (let round = 0; round < roundCount; round++) {
         await workload.round(engine)
         for (const { disk: clone, syncedCount, knownCount } of clones.splice(0)) {
+          // Throws unless the clone recovers a prefix of the writes that includes the first `syncedCount`.
           await workload.written.check(clone, options, { syncedCount, knownCount })
           // The recovered state is durable: a second power failure does not change it.
           if (randomBelow(cuts, 4) === 0) {
@@ -50,6 +51,7 @@ describe('a power failure', () => {
         }
       }
       await engine.close()
+      // A clean close loses nothing.
       await workload.written.check(disk, options, {
         syncedCount: workload.written.states.length - 1,
         knownCount: workload.written.states.length,
@@ -64,15 +66,17 @@ describe('a power failure', () => {
       const workload = new LogWorkload(seed)
       let disk = newDisk(seed)
       for (let life = 0; life < 5; life++) {
-        const during: MemoryDisk[] = []
+        const cutsDuringRecovery: MemoryDisk[] = []
         const stop = disk.onSync(() => {
-          if (randomBelow(cuts, 3) === 0) during.push(disk.cloneAfterPowerFailure(cuts))
+          if (randomBelow(cuts, 3) === 0) cutsDuringRecovery.push(disk.cloneAfterPowerFailure(cuts))
         })
         const engine = await openRaftEngine({ fileSystem: disk, clock }, options)
         stop()
         const { states, syncedCount } = workload.written
-        for (const clone of during)
+        for (const clone of cutsDuringRecovery)
           await workload.written.check(clone, options, { syncedCount, knownCount: states.length })
+
+        // The next life recovers from a power failure at the end of this one.
         for (let round = 0; round < roundCount / 4; round++) await workload.round(engine)
         const cut = disk.cloneAfterPowerFailure(cuts)
         const { syncedCount: synced, states: known } = workload.written

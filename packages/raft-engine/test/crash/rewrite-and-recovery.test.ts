@@ -24,6 +24,7 @@ function append(regionId: number, firstIndex: number, count = 1, bytes = 10): Ra
   return [{ type: 'append', regionId, firstIndex, entries }]
 }
 
+/** The first byte of each entry of region 1 from `from` up to `to`, which `append` has set to its index. */
 async function read(engine: RaftEngine, from: number, to: number) {
   return (await engine.entries(1, from, to)).map((entry) => entry[0])
 }
@@ -47,7 +48,8 @@ it('a power failure during a rewrite of the rewrite queue loses no entry', async
   const cuts: MemoryDisk[] = []
   disk.onSync(() => void cuts.push(disk.cloneAfterPowerFailure()))
   await engine.purge()
-  expect(engine.stats.rewriteSpan).toEqual([lastOld + 1, lastOld + 3])
+  expect(engine.stats.rewriteSpan, 'three new files replace the old ones').toEqual([lastOld + 1, lastOld + 3])
+  expect(cuts).not.toHaveLength(0)
   for (const cut of cuts) expect(await read(await open(cut), 2, 8)).toEqual([2, 3, 4, 5, 6, 7])
 })
 
@@ -97,6 +99,7 @@ it('recovery handles an append that overwrites entries below the first index of 
   await engine.write(append(1, 5, 2), synced)
   const again = await open(disk.cloneAfterPowerFailure())
   expect(again.lastIndex(1)).toBe(6)
+  // Entry 4 is still the large, rewritten one. Entries 5 and 6 are the small new ones.
   expect((await again.entries(1, 4, 7)).map(({ length }) => length)).toEqual([KiB(50), 10, 10])
 })
 

@@ -1,10 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { decodeBatchHeader } from '../../src/format/batch-header.ts'
+import { batchHeaderBytes, decodeBatchHeader } from '../../src/format/batch-header.ts'
 import { BatchReader, readEntriesBlock } from '../../src/format/batch-reader.ts'
 import { checksum, compressor, readBatch } from './batch-items.ts'
 import { goldenBatches } from './golden-batches.ts'
 import { fromHex } from './hex.ts'
 import { crc32, littleEndian, varint } from './naive-batch.ts'
+
+/** Offsets in a batch header: the compression type, and the lowest byte of the footer's offset. */
+const [compressionAt, footerOffsetAt] = [7, 15]
 
 describe.each(goldenBatches)('corruption of a batch: $name', ({ bytes }) => {
   it('is detected for truncation at any offset', () => {
@@ -18,7 +21,8 @@ describe.each(goldenBatches)('corruption of a batch: $name', ({ bytes }) => {
       const flipped = bytes.slice()
       flipped[bit >> 3]! ^= 1 << (bit & 7)
       // The compression type is irrelevant for a batch without entries.
-      const isHarmless = bit === 7 * 8 && bytes[15] === 16
+      const hasEntries = bytes[footerOffsetAt] !== batchHeaderBytes
+      const isHarmless = bit === compressionAt * 8 && !hasEntries
       if (isHarmless) expect(readBatch(flipped)).toEqual(readBatch(bytes))
       else expect(readBatch(flipped), `bit ${bit & 7} of byte ${bit >> 3}`).toHaveProperty('errorKind')
     }
@@ -27,7 +31,8 @@ describe.each(goldenBatches)('corruption of a batch: $name', ({ bytes }) => {
   it('is detected for any single-byte change', () => {
     for (let at = 0; at < bytes.length; at++) {
       for (const value of [0, 1, 0x7f, 0x80, 0xff]) {
-        if (bytes[at] === value || (at === 7 && value === 1)) continue
+        // The test above covers the change of the compression type to 1, which can be harmless.
+        if (bytes[at] === value || (at === compressionAt && value === 1)) continue
         const changed = bytes.slice()
         changed[at] = value
         expect(readBatch(changed), `byte ${at} = ${value}`).toHaveProperty('errorKind')
@@ -49,6 +54,8 @@ describe('a batch header', () => {
     expect(decodeBatchHeader(new Uint8Array(64), 0)).toMatchObject({ errorKind: 'length' })
   })
 
+  // The smallest batch has 21 bytes: the header of 16, and a footer with an item count and a checksum of 4. A block of
+  // entries between them also has at least 5 bytes. The types are 0 for none and 1 for LZ4.
   it.each([
     [21n, 2, 16n, 'compression'],
     [21n, 255, 16n, 'compression'],
@@ -87,11 +94,14 @@ describe('a batch header', () => {
 
   it('is decoded at any buffer offset, and reported as short at the end', () => {
     const page = new Uint8Array(100)
-    page.set(goldenBatches[0]!.bytes, 42)
-    expect(decodeBatchHeader(page, 42)).toMatchObject({ totalBytes: 58 })
-    expect(decodeBatchHeader(page, 85)).toMatchObject({ errorKind: 'short', offset: 15 })
-    expect(decodeBatchHeader(page, 100)).toMatchObject({ errorKind: 'short', offset: 0 })
-    expect(decodeBatchHeader(page, 200)).toMatchObject({ errorKind: 'short', offset: 0 })
+    const { bytes } = goldenBatches[0]!
+    page.set(bytes, 42)
+    expect(decodeBatchHeader(page, 42)).toMatchObject({ totalBytes: bytes.length })
+
+    const leftBytes = batchHeaderBytes - 1
+    expect(decodeBatchHeader(page, page.length - leftBytes)).toMatchObject({ errorKind: 'short', offset: leftBytes })
+    expect(decodeBatchHeader(page, page.length)).toMatchObject({ errorKind: 'short', offset: 0 })
+    expect(decodeBatchHeader(page, 2 * page.length)).toMatchObject({ errorKind: 'short', offset: 0 })
   })
 })
 
@@ -115,56 +125,72 @@ describe('items that pass the checksum', () => {
     calls.length = 0
     return new BatchReader(checksum).readItems(footer, 0, maxEntriesBytes, visitor)
   }
-  const clean = [5, 2, 1]
+  // A footer starts with its item count. An item has a region, one of these tags, and the fields of that tag.
+  const region = 5
+  const tag = {
+    /** The entry count, the first index, and the end offset of each entry. */
+    entries: [1],
+    command: [2],
+    clean: [2, 1],
+    /** The index. */
+    compact: [2, 2],
+    keyValue: [3],
+    /** The key and the value, each after its length. */
+    put: [3, 1],
+  }
+  const clean = [region, ...tag.clean]
+  const key = 0x6b
+  const nineFullBytes = Array(9).fill(0xff)
 
   it.each([
-    ['item-type', [1, 5, 4]],
-    ['item-type', [1, 5, 0]],
-    ['command-type', [1, 5, 2, 3, 0]],
-    ['command-type', [1, 5, 2, 0]],
+    ['item-type', [1, region, 4]],
+    ['item-type', [1, region, 0]],
+    ['command-type', [1, region, tag.command, 3, 0]],
+    ['command-type', [1, region, tag.command, 0]],
     // The Rust engine accepts this and then ignores it.
-    ['key-operation', [1, 5, 3, 0, 1, 0x6b]],
-    ['key-operation', [1, 5, 3, 3, 1, 0x6b]],
+    ['key-operation', [1, region, tag.keyValue, 0, 1, key]],
+    ['key-operation', [1, region, tag.keyValue, 3, 1, key]],
     ['trailing', [1, clean, 0]],
     ['trailing', [0, 0]],
     ['short', [2, clean]],
     ['short', [1]],
-    ['short', [1, 5]],
-    ['short', [1, 5, 1]],
-    ['short', [1, 5, 1, 2]],
-    ['short', [1, 5, 1, 2, 1, 1]],
-    ['short', [1, 5, 1, 2, 1, 1, 0x81]],
-    ['short', [1, 5, 2]],
-    ['short', [1, 5, 2, 2]],
-    ['short', [1, 5, 3]],
-    ['short', [1, 5, 3, 1]],
-    ['short', [1, 5, 3, 1, 2, 0x6b]],
-    ['short', [1, 5, 3, 1, 1, 0x6b]],
-    ['short', [1, 5, 3, 1, 1, 0x6b, 2, 0]],
-    ['short', [1, 5, 3, 1, varint(2n ** 53n - 1n), 0x6b]],
-    ['length', [1, 5, 3, 1, varint(2n ** 53n), 0x6b]],
+    ['short', [1, region]],
+    ['short', [1, region, tag.entries]],
+    ['short', [1, region, tag.entries, 2]],
+    ['short', [1, region, tag.entries, 2, 1, 1]],
+    ['short', [1, region, tag.entries, 2, 1, 1, 0x81]],
+    ['short', [1, region, tag.command]],
+    ['short', [1, region, tag.compact]],
+    ['short', [1, region, tag.keyValue]],
+    ['short', [1, region, tag.put]],
+    ['short', [1, region, tag.put, 2, key]],
+    ['short', [1, region, tag.put, 1, key]],
+    ['short', [1, region, tag.put, 1, key, 2, 0]],
+    ['short', [1, region, tag.put, varint(2n ** 53n - 1n), key]],
+    ['length', [1, region, tag.put, varint(2n ** 53n), key]],
     ['length', [varint(2n ** 64n - 1n), clean]],
-    ['length', [1, 5, 1, varint(2n ** 60n), 1, 1]],
-    ['region', [1, varint(2n ** 53n), 2, 1]],
-    ['region', [1, varint(2n ** 64n - 1n), 2, 1]],
-    ['index', [1, 5, 1, 1, varint(2n ** 53n), 1]],
-    ['index', [1, 5, 1, 2, varint(2n ** 53n - 1n), 1, 2]],
-    ['short', [1, 5, 1, varint(2n ** 52n), 1, 1]],
-    ['entry-end', [1, 5, 1, 2, 1, 9, 8]],
-    ['entry-end', [2, 5, 1, 1, 1, 9, 6, 1, 1, 1, 8]],
-    ['entry-end', [1, 5, 1, 1, 1, varint(1001n)]],
-    ['entry-end', [1, 5, 1, 1, 1, varint(2n ** 32n)]],
-    ['entry-end', [1, 5, 1, 1, 1, varint(2n ** 63n)]],
-    ['varint', [1, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 2, 2, 1]],
-    ['varint', [1, 5, 2, 2, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x81, 0]],
+    ['length', [1, region, tag.entries, varint(2n ** 60n), 1, 1]],
+    ['region', [1, varint(2n ** 53n), tag.clean]],
+    ['region', [1, varint(2n ** 64n - 1n), tag.clean]],
+    ['index', [1, region, tag.entries, 1, varint(2n ** 53n), 1]],
+    ['index', [1, region, tag.entries, 2, varint(2n ** 53n - 1n), 1, 2]],
+    ['short', [1, region, tag.entries, varint(2n ** 52n), 1, 1]],
+    // End offsets must not decrease, also across items, and not exceed the 1,000 bytes of entries.
+    ['entry-end', [1, region, tag.entries, 2, 1, 9, 8]],
+    ['entry-end', [2, region, tag.entries, 1, 1, 9, region + 1, tag.entries, 1, 1, 8]],
+    ['entry-end', [1, region, tag.entries, 1, 1, varint(1001n)]],
+    ['entry-end', [1, region, tag.entries, 1, 1, varint(2n ** 32n)]],
+    ['entry-end', [1, region, tag.entries, 1, 1, varint(2n ** 63n)]],
+    ['varint', [1, nineFullBytes, 2, tag.clean]],
+    ['varint', [1, region, tag.compact, nineFullBytes, 0x81, 0]],
   ] as [string, (number | number[])[]][])('are rejected as %s: %j', (errorKind, items) => {
-    // Each follows a valid item: no part of the batch may be applied.
     expect(read(footerOf(...items))).toMatchObject({ errorKind })
     expect(calls).toEqual([])
   })
 
   it('are not partially applied if a later item is malformed', () => {
-    expect(read(footerOf(2, clean, 5, 9))).toMatchObject({ errorKind: 'item-type', offset: 6 })
+    const unknownTag = 9
+    expect(read(footerOf(2, clean, region, unknownTag))).toMatchObject({ errorKind: 'item-type', offset: 6 })
     expect(calls).toEqual([])
   })
 
@@ -174,17 +200,22 @@ describe('items that pass the checksum', () => {
   })
 
   it('report no entries if the entry count is 0', () => {
-    expect(read(footerOf(2, [5, 1, 0], clean))).toBeUndefined()
+    expect(read(footerOf(2, region, tag.entries, 0, clean))).toBeUndefined()
     expect(calls).toEqual(['clean 5'])
   })
 
   it('may compact past every index', () => {
-    expect(read(footerOf(2, 5, 2, 2, varint(2n ** 64n - 1n), 6, 2, 2, varint(2n ** 53n - 1n)))).toBeUndefined()
+    const compact = (regionId: number, index: bigint) => [regionId, ...tag.compact, ...varint(index)]
+    expect(read(footerOf(2, compact(5, 2n ** 64n - 1n), compact(6, 2n ** 53n - 1n)))).toBeUndefined()
     expect(calls).toEqual([`compact 5 ${Number.MAX_SAFE_INTEGER}`, `compact 6 ${Number.MAX_SAFE_INTEGER}`])
   })
 
   it('are decoded with overlong varints', () => {
-    expect(read(footerOf([0x81, 0], [0x85, 0x80, 0], 2, 1))).toBeUndefined()
+    const [overlongOne, overlongFive] = [
+      [0x81, 0],
+      [0x85, 0x80, 0],
+    ]
+    expect(read(footerOf(overlongOne, overlongFive, tag.clean))).toBeUndefined()
     expect(calls).toEqual(['clean 5'])
   })
 
@@ -193,7 +224,7 @@ describe('items that pass the checksum', () => {
     for (const count of [1, 100, 70_000, 3]) {
       const ends = Array.from({ length: count }, (_, at) => varint(BigInt(at))).flat()
       calls.length = 0
-      const footer = footerOf(1, 5, 1, varint(BigInt(count)), 1, ends)
+      const footer = footerOf(1, region, tag.entries, varint(BigInt(count)), 1, ends)
       expect(reader.readItems(footer, 0, 1 << 20, visitor)).toBeUndefined()
       expect(calls).toEqual([`entries 5 1 0 ${Array.from({ length: count }, (_, at) => at).join()}`])
     }
@@ -232,6 +263,7 @@ describe('a block of entries', () => {
   })
 
   it('must decompress to exactly its recorded length', () => {
+    // The block starts with its uncompressed length, which should be 0x28.
     for (const rawLength of ['27', '29', '00', 'FF']) {
       expect(read(fromHex(`${rawLength} 00 00 00 1F 61 01 00 0F 50 61 61 61 61 61`), 'lz4')).toMatchObject({
         errorKind: 'lz4',

@@ -9,7 +9,8 @@ import { naiveBatch } from './naive-batch.ts'
 const KiB = 1024
 const MiB = 1024 * KiB
 
-function writerOf(maxMemoryBytes: number, compressionThresholdBytes = 0) {
+/** `made` lists the WebAssembly instances that the writer has created. A threshold of 0 turns compression off. */
+function writerOf(maxMemoryBytes: number, { compressionThresholdBytes = 0 } = {}) {
   const made: Kernels[] = []
   const writer = new LogBatchWriter(
     {
@@ -45,14 +46,8 @@ describe('a batch writer', () => {
     for (const tooLarge of [entry(1 * MiB), { ...items[1]!, value: noise(1 * MiB) } as Item]) {
       expect(() => addItems(writer, [tooLarge])).toThrow(expect.objectContaining({ code: 'RAFT_LOG_BATCH_TOO_LARGE' }))
     }
-    try {
-      addItems(writer, [entry(1 * MiB)])
-    } catch (error) {
-      expect(error).toMatchObject({
-        code: 'RAFT_LOG_BATCH_TOO_LARGE',
-        message: expect.stringMatching(`limit of ${1 * MiB}$`),
-      })
-    }
+    expect(() => addItems(writer, [entry(1 * MiB)])).toThrow(new RegExp(`limit of ${1 * MiB}$`))
+
     expect(writer.entriesBytes).toBe(100)
     expect(writer.itemCount).toBe(2)
     const { offset, totalBytes } = writer.seal()
@@ -74,7 +69,7 @@ describe('a batch writer', () => {
     expect(itemCount).toBe(count)
     const read = readBatch(writer.bytes(offset, totalBytes))
     expect(read).toHaveLength(count)
-    expect(made[0]!.view().length).toBe(1 * MiB)
+    expect(made[0]!.view().length, 'the memory is full').toBe(1 * MiB)
   })
 
   it('checks the size limit before copying any entry', () => {
@@ -83,18 +78,13 @@ describe('a batch writer', () => {
     writer.addClean(9)
     const payload = new Uint8Array(64 * MiB)
     const payloads = Array.from({ length: 32 }, () => payload)
-    try {
-      writer.addEntries(1, 1, payloads)
-      expect.unreachable()
-    } catch (error) {
-      expect(error).toMatchObject({ message: expect.stringMatching(`${2 ** 31} bytes.*limit of ${2 ** 31 - 1}$`) })
-    }
+    expect(() => writer.addEntries(1, 1, payloads)).toThrow(new RegExp(`${2 ** 31} bytes.*limit of ${2 ** 31 - 1}$`))
     expect(writer.itemCount).toBe(1)
     expect(writer.memoryBytes).toBeLessThan(1 * MiB)
   })
 
   it('stores incompressible entries uncompressed', () => {
-    const { writer } = writerOf(8 * MiB, 1)
+    const { writer } = writerOf(8 * MiB, { compressionThresholdBytes: 1 })
     const items = [entry(1000)]
     writer.begin()
     addItems(writer, items)
@@ -104,7 +94,7 @@ describe('a batch writer', () => {
   })
 
   it('stores entries uncompressed if there is no memory for compression', () => {
-    const { writer } = writerOf(1 * MiB, 1)
+    const { writer } = writerOf(1 * MiB, { compressionThresholdBytes: 1 })
     const zeros: Item = { type: 'entries', regionId: 1, firstIndex: 5, payloads: [new Uint8Array(600 * KiB)] }
     writer.begin()
     addItems(writer, [zeros])
@@ -115,7 +105,7 @@ describe('a batch writer', () => {
   })
 
   it('compresses at or above the threshold', () => {
-    const { writer } = writerOf(8 * MiB, 500)
+    const { writer } = writerOf(8 * MiB, { compressionThresholdBytes: 500 })
     for (const [bytes, compression] of [
       [499, 'none'],
       [500, 'lz4'],
@@ -124,7 +114,7 @@ describe('a batch writer', () => {
       writer.addEntries(1, 1, [new Uint8Array(bytes)])
       expect(writer.seal()).toMatchObject({ compression, entriesBytes: bytes })
     }
-    const off = writerOf(8 * MiB, 0).writer
+    const off = writerOf(8 * MiB, { compressionThresholdBytes: 0 }).writer
     off.begin()
     off.addEntries(1, 1, [new Uint8Array(100 * KiB)])
     expect(off.seal().compression).toBe('none')
@@ -132,6 +122,7 @@ describe('a batch writer', () => {
 
   it('releases memory above 8 MiB on reset', () => {
     const { writer, made } = writerOf(64 * MiB)
+    // Memory cannot shrink, so the writer releases it by replacing its instance: once, after the batch of 20 MiB.
     for (const [bytes, instances] of [
       [4 * MiB, 1],
       [20 * MiB, 1],
@@ -157,10 +148,12 @@ describe('a batch writer', () => {
     const before = writer.bytes(sealed.offset, sealed.totalBytes)
     writer.begin()
     writer.addEntries(2, 1, [new Uint8Array(10 * MiB)])
-    expect(before.length).toBe(0)
+    expect(before.length, 'growing the memory detaches earlier views').toBe(0)
     writer.seal()
-    writer.sign(sealed, 2, 3)
-    expect(writer.bytes(sealed.offset, sealed.totalBytes)).toEqual(naiveBatch(first, 3))
+
+    const [formatVersion, fileSeq] = [2, 3] as const
+    writer.sign(sealed, formatVersion, fileSeq)
+    expect(writer.bytes(sealed.offset, sealed.totalBytes)).toEqual(naiveBatch(first, fileSeq))
   })
 
   it('discards a batch that was begun but not sealed', () => {

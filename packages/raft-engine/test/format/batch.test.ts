@@ -44,12 +44,16 @@ describe.each(goldenBatches)('golden batch: $name', ({ items, bytes, signed, com
       expect(readBatch(batch, Number(seq))).toEqual(items)
       expect(readBatch(batch, Number(seq) + 1)).toMatchObject({ errorKind: 'checksum' })
     }
+
+    // Format version 1 has no signature, so signing for it restores the original bytes.
     writer.sign(sealed, 1, 258)
     expect(writer.bytes(sealed.offset, sealed.totalBytes)).toEqual(bytes)
   })
 
   it('matches the reference encoder', () => {
-    if (bytes[7] === 0) expect(naiveBatch(items)).toEqual(bytes)
+    // The reference encoder cannot compress.
+    const isCompressed = bytes[7] !== 0
+    if (!isCompressed) expect(naiveBatch(items)).toEqual(bytes)
   })
 })
 
@@ -57,7 +61,7 @@ it('signs with the low half of a sequence', () => {
   expect(batchSignature(2, 2 ** 32)).toBe(0)
   expect(batchSignature(2, 2 ** 40 + 7)).toBe(7)
   expect(batchSignature(2, 2 ** 53 - 1)).toBe(0xffffffff)
-  expect(batchSignature(1, 7)).toBe(0)
+  expect(batchSignature(1, 7), 'format version 1 has no signature').toBe(0)
 })
 
 const safe = fc.oneof(fc.nat(300), fc.nat(), fc.maxSafeNat())
@@ -74,11 +78,12 @@ const anyItem: fc.Arbitrary<Item> = fc.oneof(
   fc.record({ type: fc.constant('put' as const), regionId: safe, key: bytes(20), value: bytes(300) }),
   fc.record({ type: fc.constant('delete' as const), regionId: safe, key: bytes(20) }),
 )
-const isItem = (item: Item) => item.type !== 'entries' || item.payloads.length > 0
+/** The writer omits an item without entries. */
+const isWritten = (item: Item) => item.type !== 'entries' || item.payloads.length > 0
 const anyItems = fc
   .array(anyItem, { minLength: 1, maxLength: 12 })
   .map((items) => items.map((item) => item))
-  .filter((items) => items.some(isItem))
+  .filter((items) => items.some(isWritten))
 
 describe('any batch', () => {
   it('is written as by the reference encoder, and read back', { tags: 'long' }, () => {
@@ -92,7 +97,7 @@ describe('any batch', () => {
         writer.sign(sealed, 2, seq)
         const batch = writer.bytes(sealed.offset, sealed.totalBytes)
         expect(batch).toEqual(naiveBatch(items, seq))
-        expect(readBatch(batch, seq)).toEqual(items.filter(isItem))
+        expect(readBatch(batch, seq)).toEqual(items.filter(isWritten))
         const header = decodeBatchHeader(batch, 0)
         expect(header).toMatchObject({
           totalBytes: sealed.totalBytes,
@@ -100,7 +105,7 @@ describe('any batch', () => {
           compression: 'none',
           maxEntriesBytes: sealed.entriesBytes,
         })
-        expect(sealed.itemCount).toBe(items.filter(isItem).length)
+        expect(sealed.itemCount).toBe(items.filter(isWritten).length)
       }),
       { numRuns: 500 },
     )
@@ -110,14 +115,14 @@ describe('any batch', () => {
     const [plain, lz4] = [writerOf(0), writerOf(1)]
     fc.assert(
       fc.property(anyItems, (items) => {
-        const sealed = [plain, lz4].map((writer) => {
+        const [uncompressed, compressed] = [plain, lz4].map((writer) => {
           writer.reset()
           writer.begin()
           addItems(writer, items)
           return writer.seal()
         })
-        expect(sealed[1]!.totalBytes).toBeLessThanOrEqual(sealed[0]!.totalBytes)
-        expect(readBatch(lz4.bytes(sealed[1]!.offset, sealed[1]!.totalBytes))).toEqual(items.filter(isItem))
+        expect(compressed!.totalBytes).toBeLessThanOrEqual(uncompressed!.totalBytes)
+        expect(readBatch(lz4.bytes(compressed!.offset, compressed!.totalBytes))).toEqual(items.filter(isWritten))
       }),
       { numRuns: 500 },
     )
@@ -139,7 +144,7 @@ describe('any batch', () => {
           const header = decodeBatchHeader(group, at)
           if ('errorKind' in header) throw new Error(header.detail)
           expect(header.totalBytes).toBe(sealed[location]!.totalBytes)
-          expect(readBatch(group.subarray(at, at + header.totalBytes))).toEqual(items.filter(isItem))
+          expect(readBatch(group.subarray(at, at + header.totalBytes))).toEqual(items.filter(isWritten))
           at += header.totalBytes
         }
         expect(at).toBe(group.length)

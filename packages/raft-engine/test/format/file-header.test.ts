@@ -19,6 +19,8 @@ const golden: Record<FormatVersion, Uint8Array> = {
   2: fromHex(`${magicHex} 00 00 00 00 00 00 00 02 00 00 00 00 00 00 00 00`),
 }
 const versions = [1, 2] as const
+/** The magic text is followed by the version and, from version 2 on, by the alignment. Both have eight bytes. */
+const [versionAt, alignmentAt] = [53, 61]
 
 describe.each(versions)('version %d', (version) => {
   it('writes its golden bytes and reads them back', () => {
@@ -43,10 +45,12 @@ describe.each(versions)('version %d', (version) => {
   })
 
   it('detects every bit flip outside the alignment field', () => {
-    for (let bit = 0; bit < 61 * 8; bit++) {
+    for (let bit = 0; bit < alignmentAt * 8; bit++) {
       const flipped = golden[version].slice()
       flipped[bit >> 3]! ^= 1 << (bit & 7)
-      expect(decodeFileHeader(flipped), `bit ${bit}`).toMatchObject({ errorKind: bit < 53 * 8 ? 'magic' : 'version' })
+      expect(decodeFileHeader(flipped), `bit ${bit}`).toMatchObject({
+        errorKind: bit < versionAt * 8 ? 'magic' : 'version',
+      })
     }
   })
 })
@@ -57,19 +61,19 @@ it('exposes the size of the longest header', () => {
 
 it.each([0n, 3n, 256n, 2n ** 32n + 1n, 2n ** 64n - 1n])('rejects unknown version %d', (version) => {
   const header = golden[2].slice()
-  new DataView(header.buffer).setBigUint64(53, version)
+  new DataView(header.buffer).setBigUint64(versionAt, version)
   expect(decodeFileHeader(header)).toEqual({ errorKind: 'version', detail: `unknown format version ${version}` })
 })
 
 it.each([1n, 16n, 4096n, 2n ** 40n])('reads an alignment of %d', (alignment) => {
   const header = golden[2].slice()
-  new DataView(header.buffer).setBigUint64(61, alignment)
+  new DataView(header.buffer).setBigUint64(alignmentAt, alignment)
   expect(decodeFileHeader(header)).toEqual({ version: 2, lengthBytes: 69, alignmentBytes: Number(alignment) })
 })
 
 it('rejects an alignment that is not a safe integer', () => {
   const header = golden[2].slice()
-  new DataView(header.buffer).setBigUint64(61, 2n ** 53n)
+  new DataView(header.buffer).setBigUint64(alignmentAt, 2n ** 53n)
   expect(decodeFileHeader(header)).toEqual({ errorKind: 'alignment', detail: 'invalid alignment 9007199254740992' })
 })
 

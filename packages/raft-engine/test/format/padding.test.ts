@@ -13,7 +13,7 @@ it('is absent at an aligned offset, and in a file without alignment', () => {
   expect(paddingEnd(80, 16)).toBeUndefined()
   expect(paddingEnd(69, 0)).toBeUndefined()
   expect(paddingEnd(69, 1)).toBeUndefined()
-  expect(paddingEnd(2 ** 53 - 2, 2 ** 52)).toBeUndefined()
+  expect(paddingEnd(2 ** 53 - 2, 2 ** 52), 'an end that is not a safe integer').toBeUndefined()
 })
 
 it('begins and ends with a zero', () => {

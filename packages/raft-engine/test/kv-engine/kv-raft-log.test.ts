@@ -11,6 +11,8 @@ import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/c
 import { createMemoryEngine } from '@stratakv/memory'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import { describe, expect, it } from 'vitest'
+import { entryKey } from '../../src/kv-engine/raft-keys.ts'
+import { indexRange } from '../index-range.ts'
 import { recordingEngine, replayed } from './engine-doubles.ts'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
@@ -20,6 +22,7 @@ const append = (regionId: number, firstIndex: number, ...entries: string[]): Raf
   firstIndex,
   entries: entries.map(bytes),
 })
+/** Appends `count` entries, each of which is its index as text. */
 const many = (regionId: number, firstIndex: number, count: number): RaftLogChange =>
   append(regionId, firstIndex, ...Array.from({ length: count }, (_, at) => `${firstIndex + at}`))
 const put = (regionId: number, key: string, value: string): RaftLogChange => ({
@@ -29,7 +32,11 @@ const put = (regionId: number, key: string, value: string): RaftLogChange => ({
   value: bytes(value),
 })
 const unsynced = { sync: false }
+/** The sizes of the engine's keys: a prefix, the region id and a suffix, and for an entry also its index. */
+const stateKeyBytes = 2 + 8 + 1
+const entryKeyBytes = stateKeyBytes + 8
 
+/** Each key of the raft column family with its value, in hex. */
 async function keysOf(engine: KvEngine): Promise<string[]> {
   const keys: string[] = []
   const iterator = engine.iterate('raft')
@@ -70,7 +77,7 @@ describe('groups', () => {
       log.write([put(1, 'R', 'c')], unsynced),
     ])
     expect(engine.operations).toMatchObject([{ type: 'write', sync: true, batch: [{}, {}, {}] }])
-    expect(written).toEqual([20, 20, 12])
+    expect(written, 'bytes of each call').toEqual([entryKeyBytes + 1, entryKeyBytes + 1, stateKeyBytes + 1])
     await log.close()
   })
 
@@ -96,7 +103,8 @@ describe('groups', () => {
     open()
     await running
     expect(engine.openSnapshots.size).toBe(0)
-    expect([log.firstIndex(1), log.lastIndex(1), await log.entry(1, 2)]).toEqual([2, 2, bytes('B')])
+    expect(indexRange(log, 1)).toEqual({ first: 2, last: 2 })
+    expect(await log.entry(1, 2)).toEqual(bytes('B'))
     isGated = false
     await log.close()
   })
@@ -108,10 +116,14 @@ describe('long logs', () => {
     const log = await openKvRaftLog({ engine })
     await log.write([many(1, 1, 5000)], unsynced)
     const all = await log.entries(1, 1, 5001)
-    expect([all.length, all[4999]]).toEqual([5000, bytes('5000')])
-    const limited = await log.entries(1, 1000, 5001, { maxBytes: 4001 })
-    expect([limited.length, limited.at(-1)]).toEqual([1000, bytes('1999')])
-    expect((await log.entries(1, 1, 5001, { maxBytes: 0 })).length).toBe(1)
+    expect(all).toHaveLength(5000)
+    expect(all.at(-1)).toEqual(bytes('5000'))
+
+    // From index 1000 on, each entry has four bytes.
+    const limited = await log.entries(1, 1000, 5001, { maxBytes: 1000 * 4 + 1 })
+    expect(limited).toHaveLength(1000)
+    expect(limited.at(-1)).toEqual(bytes('1999'))
+    expect(await log.entries(1, 1, 5001, { maxBytes: 0 }), 'the first entry is always returned').toHaveLength(1)
     expect(engine.openSnapshots.size).toBe(0)
     await log.close()
   })
@@ -123,8 +135,9 @@ describe('long logs', () => {
     engine.operations.length = 0
     await log.write([{ type: 'compact', regionId: 1, index: 8000 }], unsynced)
     await log.sync()
+    // The first write records the new first index, the next removes that record again, and the last is the sync.
     expect(engine.operations.map(({ type }) => type)).toEqual(['write', 'deleteRange', 'write', 'write'])
-    expect((await keysOf(engine)).length).toBe(1001)
+    expect(await keysOf(engine)).toHaveLength(9000 - 8000 + 1)
     await log.close()
   })
 
@@ -133,8 +146,9 @@ describe('long logs', () => {
     const log = await openKvRaftLog({ engine }, { maxPointDeletes: 3 })
     await log.write([many(1, 10, 20)], unsynced)
     await log.write([{ type: 'clean', regionId: 1 }, append(1, 5, 'a', 'b', 'c', 'd', 'e', 'f', 'g')], unsynced)
-    expect([log.firstIndex(1), log.lastIndex(1), await log.entry(1, 11)]).toEqual([5, 11, bytes('g')])
-    expect((await keysOf(engine)).length).toBe(7)
+    expect(indexRange(log, 1)).toEqual({ first: 5, last: 11 })
+    expect(await log.entry(1, 11)).toEqual(bytes('g'))
+    expect(await keysOf(engine), 'only the new entries remain').toHaveLength(7)
     await log.close()
   })
 })
@@ -143,20 +157,21 @@ describe('opening', () => {
   it('takes a few seeks a region, whatever the length of the logs', async () => {
     const engine = recordingEngine()
     const log = await openKvRaftLog({ engine })
-    for (let id = 1; id <= 20; id++)
+    const regionCount = 20
+    for (let id = 1; id <= regionCount; id++)
       await log.write([many(id, 100, 500), put(id, 'R', 's'), put(id, 'k', 'v')], unsynced)
     const before = await describeRaftLog(log)
     Object.assign(engine.counts, { steps: 0, seeks: 0 })
     const again = await openKvRaftLog({ engine })
-    expect(engine.counts.seeks).toBeLessThanOrEqual(2 * 20 + 1)
-    expect(engine.counts.steps).toBeLessThanOrEqual(4 * 20)
+    expect(engine.counts.seeks).toBeLessThanOrEqual(2 * regionCount + 1)
+    expect(engine.counts.steps).toBeLessThanOrEqual(4 * regionCount)
     expect(await describeRaftLog(again)).toEqual(before)
     await log.close()
   })
 
   it('leaves foreign keys alone', async () => {
     const engine = createMemoryEngine()
-    // TiKV's apply state, and two that only look like ours.
+    // TiKV's apply state, and three that only look like ours.
     const foreign = ['01020000000000000001' + '03', '0102', '0102000000000000000101FF', '0103000000000000000101']
     const fromHex = (hex: string) => Uint8Array.from(hex.match(/../g)!, (byte) => Number.parseInt(byte, 16))
     await engine.write(
@@ -166,7 +181,7 @@ describe('opening', () => {
     const log = await openKvRaftLog({ engine })
     expect(log.regions()).toEqual([])
     await log.write([append(1, 1, 'a'), put(1, 'R', 'b'), { type: 'clean', regionId: 1 }], unsynced)
-    expect((await keysOf(engine)).length).toBe(4)
+    expect(await keysOf(engine)).toEqual(foreign.map((key) => `${key} ${toHex(bytes('x'))}`).sort())
     await log.close()
   })
 
@@ -200,12 +215,12 @@ describe('opening', () => {
             const crashed = await replayed(engine.operations.slice(0, count), part)
             const after = await openKvRaftLog({ engine: crashed }, { maxPointDeletes })
             const where = `seed ${seed}, after ${count} operations, ${part} of the last`
-            expect([where, ...(await describeRaftLog(after))]).toEqual([where, ...expected])
+            expect(await describeRaftLog(after), where).toEqual(expected)
             // Recovery completed any pending compaction, and no compacted entry remains.
             const keyCount = (await keysOf(crashed)).length
             let liveCount = 0
             for (const id of after.regions()) liveCount += (await after.values(id)).length + lengthOf(after, id)
-            expect([where, keyCount]).toEqual([where, liveCount])
+            expect(keyCount, where).toBe(liveCount)
             await after.close()
           }
         }
@@ -253,7 +268,8 @@ describe('errors', () => {
     const log = await openKvRaftLog({ engine }, { maxPointDeletes: 2 })
     await log.write([many(1, 1, 10)], unsynced)
     await log.write([{ type: 'compact', regionId: 1, index: 9 }], unsynced)
-    expect([log.firstIndex(1), await log.entry(1, 9)]).toEqual([9, bytes('9')])
+    expect(log.firstIndex(1)).toBe(9)
+    expect(await log.entry(1, 9)).toEqual(bytes('9'))
     expect(await caught(() => log.write([many(1, 11, 1)], unsynced))).toHaveProperty('code', 'RAFT_LOG_POISONED')
     await log.close()
   })
@@ -262,12 +278,7 @@ describe('errors', () => {
     const engine = createMemoryEngine()
     const log = await openKvRaftLog({ engine: { ...recordingEngine(undefined, engine) } }, { name: '/logs' })
     await log.write([append(1, 1, 'a', 'b', 'c')], unsynced)
-    await engine.deleteRange(
-      'raft',
-      Uint8Array.of(1, 2, 0, 0, 0, 0, 0, 0, 0, 1, 1, 0, 0, 0, 0, 0, 0, 0, 2),
-      Uint8Array.of(1, 2, 0, 0, 0, 0, 0, 0, 0, 1, 1, 0, 0, 0, 0, 0, 0, 0, 3),
-      unsynced,
-    )
+    await engine.deleteRange('raft', entryKey(1, 2), entryKey(1, 3), unsynced)
     const missing = await caught(() => log.entries(1, 1, 4))
     expect(missing).toBeInstanceOf(RaftLogCorruptionError)
     expect(String(missing)).toContain('/logs is corrupted: region 1: entry 2 is missing')
@@ -300,7 +311,7 @@ describe('errors', () => {
       'RAFT_LOG_BATCH_TOO_LARGE',
     )
     expect(log.regions()).toEqual([])
-    expect(await log.write([append(1, 1, 'a')], unsynced)).toBe(20)
+    expect(await log.write([append(1, 1, 'a')], unsynced)).toBe(entryKeyBytes + 1)
     await log.close()
   })
 })

@@ -24,7 +24,8 @@ it('round-trip and stay within the bounds', () => {
       expect(decodeKey(firstIndexKey(regionId))).toEqual({ kind: 'first-index', regionId })
       expect(decodeFirstIndex(encodeFirstIndex(index))).toBe(index)
       for (const encoded of [entryKey(regionId, index), valueKey(regionId, key), firstIndexKey(regionId)]) {
-        expect(compareBytes(raftKeysStart, encoded) < 0 && compareBytes(encoded, raftKeysEnd) < 0).toBe(true)
+        expect(compareBytes(raftKeysStart, encoded)).toBeLessThan(0)
+        expect(compareBytes(encoded, raftKeysEnd)).toBeLessThan(0)
       }
     }),
   )

@@ -2,6 +2,7 @@
 import { countingFileSystem } from '@stratakv/testkit'
 import { createReferenceCompressor } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
+import { fileHeaderBytes } from '../../src/format/file-header.ts'
 import { checkLog } from '../../src/tools/index.ts'
 import { naiveBatch } from '../format/naive-batch.ts'
 import {
@@ -13,6 +14,7 @@ import {
   type FixtureFile,
   fileBytes,
   flipBit,
+  inEntries,
   pathOf,
   put,
   writeFile,
@@ -21,6 +23,7 @@ import {
 const first: FixtureFile = { seq: 1, batches: [[entries(1, 1, 3)], [entries(2, 7, 9), put(2, 'k', 'v')]] }
 const second: FixtureFile = { seq: 2, batches: [[entries(1, 4, 5)], [entries(2, 9, 12)], [entries(1, 6, 6)]] }
 
+/** Runs `checkLog`, and asserts that it has only read. */
 async function check(disk: Awaited<ReturnType<typeof diskWith>>) {
   const before = await contentsOf(disk)
   const watched = countingFileSystem(disk)
@@ -52,6 +55,7 @@ describe('checkLog', () => {
       totalBytes: [first, second, rewritten].reduce((sum, file) => sum + fileBytes(file).length, 0),
       batchCount: 7,
       entryCount: 3 + 3 + 2 + 4 + 1 + 2 + 1,
+      // Only the regions of the append queue count.
       regionCount: 2,
       findings: [],
       holes: [],
@@ -90,6 +94,7 @@ describe('checkLog', () => {
   })
 
   it('recognizes stale data in a recycled file, even after a partial stale batch', async () => {
+    // Batches that are signed for file 1, at the end of file 2.
     const old = naiveBatch([entries(5, 1, 40)], 1)
     const tail = Uint8Array.from([...old.subarray(100), ...naiveBatch([entries(5, 41, 44)], 1)])
     const report = await check(await diskWith(first, { ...second, tail }))
@@ -97,8 +102,8 @@ describe('checkLog', () => {
   })
 
   it.each([
-    ['a stale batch as recycled data', 1, 'info'],
-    ['a current batch as damage', 2, 'warning'],
+    ['a stale batch as recycled data', first.seq, 'info'],
+    ['a current batch as damage', second.seq, 'warning'],
   ])('treats the end of %s if its header is gone', async (_, signature, severity) => {
     const tail = Uint8Array.from([...naiveBatch([entries(5, 1, 40)], signature).subarray(100), 0, 0, 0, 0, 0])
     const report = await check(await diskWith(first, { ...second, tail }))
@@ -126,6 +131,7 @@ describe('checkLog', () => {
   it('detects corruption followed by valid batches, and the resulting hole', async () => {
     const disk = await diskWith(first, second)
     const offsets = batchOffsets(second)
+    // Damages the footer of the batch with the entries 4 and 5 of region 1.
     await flipBit(disk, pathOf(second), offsets[1]! - 2)
     const report = await check(disk)
     expect(report.findings).toMatchObject([
@@ -151,16 +157,17 @@ describe('checkLog', () => {
 
   it('verifies the entries of every batch, not only the last', async () => {
     const disk = await diskWith(first, second)
-    await flipBit(disk, pathOf(first), batchOffsets(first)[0]! + 20)
+    const at = batchOffsets(first)[0]!
+    await flipBit(disk, pathOf(first), at + inEntries)
     const report = await check(disk)
-    expect(report.findings).toMatchObject([{ severity: 'error', code: 'entries', path: pathOf(first), offset: 69 }])
-    expect(report.batchCount).toBe(5)
+    expect(report.findings).toMatchObject([{ severity: 'error', code: 'entries', path: pathOf(first), offset: at }])
+    expect(report.batchCount).toBe(first.batches.length + second.batches.length)
   })
 
   it('warns if recovery would truncate the last batch because of corrupt entries', async () => {
     const disk = await diskWith(first, second)
     const at = batchOffsets(second)[2]!
-    await flipBit(disk, pathOf(second), at + 20)
+    await flipBit(disk, pathOf(second), at + inEntries)
     expect((await check(disk)).findings).toMatchObject([{ severity: 'warning', code: 'entries', offset: at }])
   })
 
@@ -176,6 +183,7 @@ describe('checkLog', () => {
   })
 
   it('warns about files that recovery skips', async () => {
+    // File 2 is missing, so recovery starts at file 3.
     const report = await check(await diskWith(first, { ...second, seq: 3 }))
     expect(report.findings).toMatchObject([{ severity: 'warning', code: 'skipped', path: pathOf(first) }])
     expect(report.fileCount).toBe(1)
@@ -201,22 +209,22 @@ describe('checkLog', () => {
   it('reads entries as LZ4, and padding between batches', async () => {
     const raw = new Uint8Array(400).fill(9)
     const block = createReferenceCompressor().compress(raw)
-    expect(block.length).toBeLessThan(40)
-    const { length } = block
+    expect(block.length).toBeGreaterThan(0)
+    expect(block.length).toBeLessThan(raw.length / 10)
     const disk = await diskWith()
     const batch = compressedBatch(raw.length, block)
     const header = fileBytes({ seq: 1, batches: [] })
-    new DataView(header.buffer).setBigUint64(61, 256n)
+    const [alignmentAt, alignment] = [61, 256]
+    new DataView(header.buffer).setBigUint64(alignmentAt, BigInt(alignment))
     const file = Uint8Array.from([
       ...header,
-      ...new Uint8Array(256 - 69),
+      ...new Uint8Array(alignment - fileHeaderBytes(2)),
       ...batch,
-      ...new Uint8Array(256 - batch.length),
+      ...new Uint8Array(alignment - batch.length),
       ...batch,
     ])
     await writeFile(disk, pathOf({ seq: 1, batches: [] }), file)
     const report = await check(disk)
-    expect(length).toBeGreaterThan(0)
     expect(report).toMatchObject({ batchCount: 2, entryCount: 2, findings: [] })
   })
 

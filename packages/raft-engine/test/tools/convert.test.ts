@@ -7,6 +7,7 @@ import { RaftEngineError } from '../../src/raft-engine-error.ts'
 import { checkLog, convertLog, dumpLog } from '../../src/tools/index.ts'
 import { naiveBatch } from '../format/naive-batch.ts'
 import {
+  batchOffsets,
   contentsOf,
   directory,
   diskWith,
@@ -15,6 +16,7 @@ import {
   fileBytes,
   flipBit,
   groupMarker,
+  inEntries,
   pathOf,
   put,
   readFile,
@@ -42,7 +44,7 @@ describe('convertLog', () => {
     expect(await disk.stat(`${target}.part`)).toBeUndefined()
     await lock.release()
     await convert(disk, 1)
-    await disk.lock(`${directory}/LOCK`)
+    await expect(disk.lock(`${directory}/LOCK`), 'the conversion has released the lock').resolves.toBeDefined()
   })
 
   it.each([
@@ -82,18 +84,19 @@ describe('convertLog', () => {
       seq: 4,
       batches: [
         // A group that was restarted.
-        [groupMarker(70, 0), entries(1, 1, 1)],
-        [groupMarker(70, 0), entries(1, 1, 2)],
+        [groupMarker(70, 'begin'), entries(1, 1, 1)],
+        [groupMarker(70, 'begin'), entries(1, 1, 2)],
         // Another group in between.
-        [groupMarker(71, 0), entries(2, 1, 1)],
-        [groupMarker(70, 1)],
-        [entries(1, 3, 4), groupMarker(70, 2)],
+        [groupMarker(71, 'begin'), entries(2, 1, 1)],
+        [groupMarker(70, 'middle')],
+        [entries(1, 3, 4), groupMarker(70, 'end')],
         // An end without a begin.
-        [groupMarker(72, 2), entries(3, 1, 1)],
+        [groupMarker(72, 'end'), entries(3, 1, 1)],
         [entries(4, 1, 1)],
       ],
     }
     const disk = await diskWith(rewritten)
+    // Three batches are skipped: the abandoned start of 70, and those of 71 and 72. One had nothing but a marker.
     expect(await convert(disk, 1)).toMatchObject({ batchCount: 3, skippedCount: 3 })
     const batches = [[entries(1, 1, 2)], [entries(1, 3, 4)], [entries(4, 1, 1)]]
     expect(await readFile(disk, `${target}/0000000000000004.rewrite`)).toEqual(
@@ -107,7 +110,11 @@ describe('convertLog', () => {
   it('removes markers from compressed batches too', async () => {
     const raw = new Uint8Array(300).fill(7)
     const disk = await diskWith()
-    const marked = naiveBatch([groupMarker(70, 0), { type: 'entries', regionId: 1, firstIndex: 1, payloads: [raw] }])
+    // The reference encoder cannot compress, so the batch is put together from an LZ4 block and the plain footer.
+    const marked = naiveBatch([
+      groupMarker(70, 'begin'),
+      { type: 'entries', regionId: 1, firstIndex: 1, payloads: [raw] },
+    ])
     const footer = marked.subarray(16 + raw.length + 4)
     const block = createReferenceCompressor().compress(raw)
     const stored = Uint8Array.from([...new Uint8Array(Uint32Array.of(raw.length).buffer), ...block])
@@ -115,7 +122,7 @@ describe('convertLog', () => {
     const batch = Uint8Array.from([...withCrc.subarray(0, 16 + stored.length + 4), ...footer])
     const view = new DataView(batch.buffer)
     view.setBigUint64(0, (BigInt(batch.length) << 8n) | 1n)
-    const end = naiveBatch([groupMarker(70, 2)])
+    const end = naiveBatch([groupMarker(70, 'end')])
     const path = pathOf({ queue: 'rewrite', seq: 1, batches: [] })
     await writeFile(disk, path, Uint8Array.from([...encodeFileHeader(1), ...batch, ...end]))
     expect(await convert(disk, 1)).toMatchObject({ batchCount: 1 })
@@ -133,14 +140,16 @@ describe('convertLog', () => {
   })
 
   it('rejects a log that needs repair, and an existing target', async () => {
-    for (const [location, offset] of [
-      [1, 90],
-      [1, 3],
-      [2, 88],
+    const inMagic = 3
+    for (const [file, offset] of [
+      [log[1]!, batchOffsets(log[1]!)[0]! + inEntries + 1],
+      [log[1]!, inMagic],
+      // The footer of a batch without entries, which a valid batch follows.
+      [log[2]!, batchOffsets(log[2]!)[1]! - 5],
     ] as const) {
       const disk = await diskWith(...log)
-      await flipBit(disk, pathOf(log[location]!), offset)
-      await expect(convert(disk, 1), `file ${location}, byte ${offset}`).rejects.toThrow(RaftLogCorruptionError)
+      await flipBit(disk, pathOf(file), offset)
+      await expect(convert(disk, 1), `file ${file.seq}, byte ${offset}`).rejects.toThrow(RaftLogCorruptionError)
       expect(await disk.stat(target)).toBeUndefined()
     }
     const disk = await diskWith(...log)
@@ -158,7 +167,7 @@ describe('convertLog', () => {
     expect(await disk.stat(target)).toBeUndefined()
     await writeFile(disk, `${target}.part/0000000000000999.raftlog`, Uint8Array.of(1))
     await convert(disk, 1)
-    expect([...(await contentsOf(disk, target)).keys()]).toHaveLength(3)
+    expect((await contentsOf(disk, target)).size, 'without the leftover file').toBe(log.length)
     expect(await disk.stat(`${target}.part`)).toBeUndefined()
   })
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { batchHeaderBytes } from '../../src/format/batch-header.ts'
 import { type DumpOptions, type DumpRecord, dumpLog } from '../../src/tools/index.ts'
 import {
   batchOffsets,
@@ -28,7 +29,7 @@ const rewrite: FixtureFile = {
   queue: 'rewrite',
   seq: 8,
   version: 1,
-  batches: [[groupMarker(77, 0), entries(9, 5, 5)], [groupMarker(77, 2)]],
+  batches: [[groupMarker(77, 'begin'), entries(9, 5, 5)], [groupMarker(77, 'end')]],
 }
 
 async function dump(disk: Awaited<ReturnType<typeof diskWith>>, options: Partial<DumpOptions> = {}) {
@@ -45,11 +46,11 @@ describe('dumpLog', () => {
     const records = await dump(await diskWith(append, rewrite))
     expect(records).toEqual([
       { type: 'file', path: rewritePath, offset: 0, queue: 'rewrite', seq: 8, version: 1, sizeBytes: rewriteAt.at(-1) },
-      { type: 'atomic-group', path: rewritePath, offset: 61, groupId: 77, part: 'begin' },
+      { type: 'atomic-group', path: rewritePath, offset: rewriteAt[0], groupId: 77, part: 'begin' },
       {
         type: 'entries',
         path: rewritePath,
-        offset: 61,
+        offset: rewriteAt[0],
         regionId: 9,
         firstIndex: 5,
         count: 1,
@@ -58,8 +59,8 @@ describe('dumpLog', () => {
       },
       { type: 'atomic-group', path: rewritePath, offset: rewriteAt[1], groupId: 77, part: 'end' },
       { type: 'file', path, offset: 0, queue: 'append', seq: 3, version: 2, sizeBytes: at.at(-1) },
-      { type: 'entries', path, offset: 69, regionId: 1, firstIndex: 1, count: 2, bytes, compression: 'none' },
-      { type: 'put', path, offset: 69, regionId: 1, key: Uint8Array.of(0x6b), value: Uint8Array.of(0x76) },
+      { type: 'entries', path, offset: at[0], regionId: 1, firstIndex: 1, count: 2, bytes, compression: 'none' },
+      { type: 'put', path, offset: at[0], regionId: 1, key: Uint8Array.of(0x6b), value: Uint8Array.of(0x76) },
       { type: 'delete', path, offset: at[1], regionId: 1, key: Uint8Array.of(0x6b) },
       { type: 'compact', path, offset: at[1], regionId: 1, index: 2 },
       { type: 'clean', path, offset: at[2], regionId: 9 },
@@ -82,15 +83,16 @@ describe('dumpLog', () => {
 
   it('continues after corrupt entries, and skips to the next file after other corruption', async () => {
     const disk = await diskWith(append, rewrite)
-    await flipBit(disk, pathOf(append), 69 + 17)
-    await flipBit(disk, pathOf(rewrite), batchOffsets(rewrite)[1]! + 18)
+    // One flip in the entries of the first batch of the append file, one in the last footer of the rewrite file.
+    await flipBit(disk, pathOf(append), batchOffsets(append)[0]! + batchHeaderBytes + 1)
+    await flipBit(disk, pathOf(rewrite), batchOffsets(rewrite)[1]! + batchHeaderBytes + 2)
     const records = await dump(disk, { payloads: true })
     expect(records.map(({ type }) => type)).toEqual([
       ...['file', 'atomic-group', 'entries', 'corruption'],
       ...['file', 'corruption', 'entries', 'put', 'delete', 'compact', 'clean'],
     ])
     expect(records[3]).toMatchObject({ errorKind: 'checksum', path: pathOf(rewrite), offset: batchOffsets(rewrite)[1] })
-    expect(records[5]).toMatchObject({ errorKind: 'checksum', path: pathOf(append), offset: 69 })
+    expect(records[5]).toMatchObject({ errorKind: 'checksum', path: pathOf(append), offset: batchOffsets(append)[0] })
     expect(records[6]).not.toHaveProperty('payloads')
   })
 

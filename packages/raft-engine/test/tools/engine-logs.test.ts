@@ -10,6 +10,7 @@ import {
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { maxFileHeaderBytes } from '../../src/format/file-header.ts'
 import { openRaftEngine, type RaftEngineOptions } from '../../src/index.ts'
 import { applyRepair, checkLog, convertLog, dumpLog, planRepair } from '../../src/tools/index.ts'
 import { readFile, writeFile } from './log-fixture.ts'
@@ -116,7 +117,7 @@ describe('a log that the engine wrote', () => {
       const path = `${directory}/${files[randomBelow(random, files.length)]!}`
       const bytes = await readFile(disk, path)
       // If the header of the only file is corrupt, the directory is no longer recognizable as a log.
-      const at = 69 + randomBelow(random, Math.max(bytes.length - 69, 1))
+      const at = maxFileHeaderBytes + randomBelow(random, Math.max(bytes.length - maxFileHeaderBytes, 1))
       if (at >= bytes.length) return
       if (randomBelow(random, 2) === 0) bytes[at]! ^= 1 << randomBelow(random, 8)
       await writeFile(disk, path, randomBelow(random, 2) === 0 ? bytes : bytes.subarray(0, at))

@@ -1,6 +1,7 @@
 import type { FileSystem } from '@stratakv/core'
 import { seededRandom } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
+import { batchHeaderBytes } from '../../src/format/batch-header.ts'
 import { encodeFileHeader, type FormatVersion } from '../../src/format/file-header.ts'
 import { type LogQueue, logFileName } from '../../src/format/file-name.ts'
 import type { Item } from '../format/batch-items.ts'
@@ -18,6 +19,9 @@ export interface FixtureFile {
 
 export const directory = '/log'
 
+/** An offset from the start of a batch that is within its entries. */
+export const inEntries = batchHeaderBytes + 4
+
 export function payload(regionId: number, index: number): Uint8Array {
   return new TextEncoder().encode(`entry ${index} of region ${regionId}`)
 }
@@ -34,11 +38,12 @@ export const put = (regionId: number, key: string, value: string): Item => ({
   value: new TextEncoder().encode(value),
 })
 
-export const groupMarker = (groupId: number, part: 0 | 1 | 2): Item => ({
+/** Marks a batch as a part of an atomic group. */
+export const groupMarker = (groupId: number, part: 'begin' | 'middle' | 'end'): Item => ({
   type: 'put',
   regionId: groupId,
   key: Uint8Array.of(0x5f, 0x5f, 0x01),
-  value: Uint8Array.of(part),
+  value: Uint8Array.of({ begin: 0, middle: 1, end: 2 }[part]),
 })
 
 /** The offset of each batch in the file, and the end of the last one. */

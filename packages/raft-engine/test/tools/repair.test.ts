@@ -16,6 +16,7 @@ import {
   type FixtureFile,
   fileBytes,
   flipBit,
+  inEntries,
   pathOf,
   put,
   readFile,
@@ -27,6 +28,10 @@ const second: FixtureFile = { seq: 2, batches: [[entries(1, 4, 5)], [entries(2, 
 const nothingToDo = { files: [], quarantined: [], unresolved: [] }
 const dropAll: Item = { type: 'compact', regionId: 1, index: Number.MAX_SAFE_INTEGER }
 
+/** Flips a bit in the footer of the batch with the entries 4 and 5 of region 1, which leaves a hole before entry 6. */
+const damageFirstBatchOfSecond = (disk: FileSystem) => flipBit(disk, pathOf(second), batchOffsets(second)[0]! + 60)
+
+/** Plans a repair, and asserts that planning changes nothing. */
 async function plan(fileSystem: FileSystem, options: Partial<RepairPlanOptions> = {}) {
   const before = await contentsOf(fileSystem)
   const planned = await planRepair({ fileSystem }, { paths: [directory], ...options })
@@ -66,13 +71,13 @@ describe('repair', () => {
     expect(await readFile(disk, pathOf(second))).toEqual(whole.subarray(0, batchOffsets(second)[2]))
     expect(await readFile(disk, backup)).toEqual(torn)
     expect(await isHealthy(disk)).toBe(true)
-    expect([...(await contentsOf(disk)).keys()]).toHaveLength(3)
+    expect((await contentsOf(disk)).size, 'two log files and the backup').toBe(3)
   })
 
   it('requires a rule for a hole in the middle', async () => {
     const disk = await diskWith(first, second)
     const offsets = batchOffsets(second)
-    await flipBit(disk, pathOf(second), offsets[0]! + 60)
+    await damageFirstBatchOfSecond(disk)
     const skip = { onCorruption: 'skip' as const }
     const planned = await plan(disk, skip)
     expect(planned.files).toMatchObject([{ actions: [{ kind: 'skip', offset: offsets[0] }] }])
@@ -93,7 +98,7 @@ describe('repair', () => {
 
   it('can drop the existing entries instead of the incoming ones', async () => {
     const disk = await diskWith(first, second)
-    await flipBit(disk, pathOf(second), batchOffsets(second)[0]! + 60)
+    await damageFirstBatchOfSecond(disk)
     await repair(disk, { onCorruption: 'skip', rules: [{ on: 'hole', action: 'drop-existing' }] })
     const batches = [second.batches[1]!, [dropAll, ...second.batches[2]!]]
     expect(await readFile(disk, pathOf(second))).toEqual(fileBytes({ ...second, batches }))
@@ -102,14 +107,14 @@ describe('repair', () => {
 
   it('truncates at corruption unless configured to skip it', async () => {
     const disk = await diskWith(first, second)
-    await flipBit(disk, pathOf(second), batchOffsets(second)[0]! + 60)
+    await damageFirstBatchOfSecond(disk)
     await repair(disk)
     expect(await readFile(disk, pathOf(second))).toEqual(fileBytes({ ...second, batches: [] }))
   })
 
   it('drops only the batch whose entries are corrupt', async () => {
     const disk = await diskWith(first, second)
-    await flipBit(disk, pathOf(second), batchOffsets(second)[1]! + 20)
+    await flipBit(disk, pathOf(second), batchOffsets(second)[1]! + inEntries)
     const planned = await plan(disk)
     expect(planned.files).toMatchObject([{ actions: [{ kind: 'drop-batch', offset: batchOffsets(second)[1] }] }])
     await repair(disk)
@@ -138,17 +143,21 @@ describe('repair', () => {
       'compact:drop-incoming',
     ]
     await repair(disk, { rules: rules.map(parseRepairRule) })
-    const [one, two, three] = log.batches
-    expect(await readFile(disk, pathOf(log))).toEqual(fileBytes({ ...log, batches: [one!.slice(1), two!.slice(0, 1)] }))
-    expect(await readFile(disk, pathOf(rewritten))).toEqual(
-      fileBytes({ ...rewritten, batches: [one!, two!.slice(0, 1)] }),
+
+    const cleanOfRegion2: Item[] = [{ type: 'clean', regionId: 2 }]
+    expect(await readFile(disk, pathOf(log))).toEqual(
+      fileBytes({ ...log, batches: [[entries(2, 1, 3), put(1, 'k', 'v')], cleanOfRegion2] }),
     )
-    expect(three).toHaveLength(1)
+    // The rule for entries applies only to the append queue.
+    expect(await readFile(disk, pathOf(rewritten))).toEqual(
+      fileBytes({ ...rewritten, batches: [log.batches[0]!, cleanOfRegion2] }),
+    )
   })
 
   it('applies the first matching rule', async () => {
     const log: FixtureFile = {
       seq: 1,
+      // After the first batch: an overlap, entries below the first index, and a hole.
       batches: [[entries(1, 5, 8)], [entries(1, 7, 7)], [entries(1, 2, 3)], [entries(1, 9, 9)]],
     }
     const disk = await diskWith(log)
@@ -157,11 +166,13 @@ describe('repair', () => {
     const at = batchOffsets(log)
     expect(file!.actions).toMatchObject([
       { kind: 'drop-item', offset: at[0] },
-      // With no existing entries, the incoming ones start a new log.
+      // The last rule has dropped the first batch, so the others conflict with nothing and reach that rule too.
       { kind: 'drop-item', offset: at[1] },
       { kind: 'drop-item', offset: at[2] },
       { kind: 'drop-item', offset: at[3] },
     ])
+
+    // Without the last rule, the first batch stays, and each of the others matches its own rule.
     const [other] = (await plan(disk, { rules: rules.slice(0, 3).map(parseRepairRule) })).files
     expect(other!.actions).toMatchObject([
       { kind: 'drop-item', offset: at[2], detail: expect.stringContaining('below-first') },
@@ -196,7 +207,8 @@ describe('repair', () => {
   it('does not touch a log with an unknown format version', async () => {
     const disk = await diskWith(first)
     const later = fileBytes(second)
-    later[60] = 3
+    const lowestVersionByte = 60
+    later[lowestVersionByte] = 3
     await writeFile(disk, pathOf(second), later)
     await expect(plan(disk)).rejects.toThrow('format version 3')
   })
@@ -210,7 +222,7 @@ describe('repair', () => {
     await lock.release()
     await writeFile(disk, pathOf(second), fileBytes(second))
     await expect(applyRepair({ fileSystem: disk }, planned)).rejects.toHaveProperty('code', 'RAFT_ENGINE_LOG_CHANGED')
-    expect([...(await contentsOf(disk)).keys()]).toHaveLength(2)
+    expect((await contentsOf(disk)).size, 'no backup or temporary file').toBe(2)
   })
 
   it('sets aside files before a gap, because the engine rejects a log with a gap', async () => {
@@ -248,14 +260,14 @@ async function tornLog() {
 }
 
 describe('an interrupted repair', () => {
-  const whole = async () => {
+  const uninterruptedRepair = async () => {
     const { disk } = await tornLog()
     await repair(disk)
     return contentsOf(disk)
   }
 
   it('leaves every file old or new after a power failure at any point, and a retry completes it', async () => {
-    const repairedFiles = await whole()
+    const repairedFiles = await uninterruptedRepair()
     const counting = countingFileSystem((await tornLog()).disk)
     const planned = await planRepair({ fileSystem: counting }, { paths: [directory] })
     counting.reset()
