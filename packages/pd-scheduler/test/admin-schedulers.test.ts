@@ -14,6 +14,10 @@ function runOnce(scheduler: SchedulerInstance, view: SampleView, seed = 1): Sche
   return scheduler.plan(view, { now: 0, freeSlots: 64, random: seededRandom(seed) })
 }
 
+/** Each plan as `<region> to <store of the new leader>`. */
+const leaderMoves = ({ plans }: ScheduleResult) =>
+  plans.map((plan) => `${plan.state.region.id} to ${plan.leader}`).sort()
+
 const text = (key: Uint8Array) => new TextDecoder().decode(key)
 
 /** Applies the plan's target placement to the region. */
@@ -36,15 +40,12 @@ describe('grant-leader', () => {
     const settings = grantLeaderScheduler.change!({}, { store_id: 3 }, view)
     const scheduler = grantLeaderScheduler.create(settings)
     expect(scheduler.pausedStores).toEqual([3])
-    expect(
-      runOnce(scheduler, view)
-        .plans.map(({ state }) => state.region.id)
-        .sort(),
-    ).toEqual([10, 13])
+    // Region 11 has no replica on store 3, and that of region 12 has not caught up.
+    expect(leaderMoves(runOnce(scheduler, view))).toEqual(['10 to 3', '13 to 3'])
+
     // With store 4 in the list too, region 13 stays where it is.
     const both = grantLeaderScheduler.create(grantLeaderScheduler.change!(settings, { store_id: 4 }, view))
-    const moves = runOnce(both, view).plans.map((plan) => `${plan.state.region.id} to ${plan.leader}`)
-    expect(moves.sort()).toEqual(['10 to 3', '11 to 4'])
+    expect(leaderMoves(runOnce(both, view))).toEqual(['10 to 3', '11 to 4'])
   })
 })
 
@@ -62,12 +63,13 @@ describe('shuffle-leader and shuffle-region', () => {
       for (const id of plans.flatMap(({ voters }) => voters)) if (id > 3) replicaTargets.add(id)
     }
     expect([...leaderTargets].sort()).toEqual([2, 3])
-    expect([...replicaTargets].sort()).toEqual([4])
+    expect([...replicaTargets].sort(), 'not the busy store 5').toEqual([4])
   })
 
   it('shuffle-region moves only replicas with the chosen roles', () => {
     const view = sampleView(4)
     placed(view, 10, ['', ''], '1 2 3')
+    /** The stores that lose their replica in any of 30 runs. */
     const sources = (roles: readonly string[]) => {
       const plans = Array.from({ length: 30 }, (_, seed) =>
         runOnce(shuffleRegionScheduler.create({ roles }), view, seed),
@@ -89,8 +91,7 @@ describe('label', () => {
     const scheduler = labelScheduler.create({})
     expect(runOnce(scheduler, view).explanation).toBe('no store has a label with the property reject-leader')
     for (const id of [1, 2]) view.table.set(id, sampleStore(id, { isLeaderRejected: true }))
-    const moves = runOnce(scheduler, view).plans.map((plan) => `${plan.state.region.id} to ${plan.leader}`)
-    expect(moves.sort()).toEqual(['10 to 3', '11 to 3'])
+    expect(leaderMoves(runOnce(scheduler, view))).toEqual(['10 to 3', '11 to 3'])
   })
 })
 
@@ -100,6 +101,7 @@ describe('scatter-range', () => {
 
   it('balances one range and moves nothing outside it', () => {
     const view = sampleView(6)
+    // The regions 10 to 39 are in the range, and 50 to 59 outside it.
     for (let index = 10; index < 40; index++) {
       placed(view, index, [`m${index}`, index === 39 ? 'n' : `m${index + 1}`], '1 2 3')
     }
@@ -109,17 +111,21 @@ describe('scatter-range', () => {
     for (let round = 0; round < 20; round++) {
       const { plans } = runOnce(scheduler, view, round)
       moveCount += plans.length
-      for (const plan of plans) execute(view, plan)
+      for (const plan of plans) {
+        expect(plan.state.region.id).toBeLessThan(40)
+        execute(view, plan)
+      }
     }
     const inRange = view.regions.scan(new TextEncoder().encode('m'), new TextEncoder().encode('n'), 0)
     const counts = (stores: (id: number) => number) => [1, 2, 3, 4, 5, 6].map(stores)
     const replicas = counts((id) => inRange.filter(({ region }) => region.peers.some((p) => p.storeId === id)).length)
     const leaders = counts((id) => inRange.filter(({ leader }) => leader?.storeId === id).length)
-    expect(replicas).toEqual([15, 15, 15, 15, 15, 15])
+    const replicasPerStore = (30 * 3) / 6
+    expect(replicas).toEqual(Array(6).fill(replicasPerStore))
     // A leader can only go where its region has a replica, so a difference of two may remain.
     expect(Math.max(...leaders) - Math.min(...leaders)).toBeLessThanOrEqual(2)
-    // 45 replicas have to move. Leaders move with them or after them.
-    expect(moveCount).toBeLessThanOrEqual(45 + 25)
+    // Three empty stores get their replicas, and five stores get five leaders each.
+    expect(moveCount).toBeLessThanOrEqual(3 * replicasPerStore + 5 * 5)
     expect(view.regions.byId(55)?.region.peers.map(({ storeId }) => storeId)).toEqual([1, 2, 3])
     expect(runOnce(scheduler, view).explanation).toBe('range orders is balanced')
   })

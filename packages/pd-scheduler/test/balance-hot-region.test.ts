@@ -20,11 +20,11 @@ interface RegionTraffic {
   readonly kind?: FlowKind
 }
 
-/** Reports a region for one interval. */
+/** Reports a region for one interval. An interval of 0 seconds reports only its peers, as after a move. */
 function reportTraffic(
   view: SampleView,
   { id, peers, bytes, keys, kind = 'write' }: RegionTraffic,
-  seconds = 60,
+  { seconds } = { seconds: 60 },
 ): void {
   const of = { ...region(id, [`k${id}`, `k${id + 1}`]), peers: peersOf(peers) }
   const [flow, none] = [
@@ -36,14 +36,14 @@ function reportTraffic(
   view.flows.record(view.reported.report(report(of, { ...counters, intervalStart: 0, intervalEnd: seconds })).state)
 }
 
-/** Ten regions of which those in `busy` have traffic, reported `count` times. */
-function withTraffic(busy: readonly RegionTraffic[], storeCount = 3, count = 3): SampleView {
+/** Ten quiet regions, 50 to 59, and those in `busy`. Each has reported `reportCount` times. */
+function withTraffic(busy: readonly RegionTraffic[], { storeCount = 3, reportCount = 3 } = {}): SampleView {
   const view = sampleView(storeCount)
   const quiet = Array.from(
     { length: 10 },
     (_, index): RegionTraffic => ({ id: 50 + index, peers: '1 2 3', bytes: 0, keys: 0 }),
   )
-  for (let round = 0; round < count; round++) for (const each of [...quiet, ...busy]) reportTraffic(view, each)
+  for (let round = 0; round < reportCount; round++) for (const each of [...quiet, ...busy]) reportTraffic(view, each)
   return view
 }
 
@@ -58,24 +58,26 @@ describe('region flows', () => {
 
   it('are summed per store, and follow a region that moves', () => {
     const view = withTraffic([busy, { id: 11, peers: '2 1 3', bytes: 5e5, keys: 100, kind: 'read' }])
+    /** The bytes per second of the stores 1 to 4. */
     const bytes = (kind: FlowKind, role: 'leader' | 'peer') =>
       [1, 2, 3, 4].map((id) => Math.round(view.flows.load(kind, role, id).bytes))
     expect(bytes('write', 'leader')).toEqual([1e6, 0, 0, 0])
     expect(bytes('write', 'peer')).toEqual([1e6, 1e6, 1e6, 0])
     expect(bytes('read', 'peer')).toEqual([0, 5e5, 0, 0])
     // The report right after a move covers no time, and that is enough.
-    reportTraffic(view, { ...busy, peers: '4 2 3', bytes: 0, keys: 0 }, 0)
+    reportTraffic(view, { ...busy, peers: '4 2 3', bytes: 0, keys: 0 }, { seconds: 0 })
     expect(bytes('write', 'leader')).toEqual([0, 0, 0, 1e6])
     view.flows.remove(10)
     expect(bytes('write', 'peer')).toEqual([0, 0, 0, 0])
   })
 
   it('make a region hot after several hot measurements, until two cold ones', () => {
-    const view = withTraffic([busy], 3, 2)
-    const isHot = () => view.flows.isHot(10, 3)
+    const minHotDegree = 3
+    const view = withTraffic([busy], { reportCount: minHotDegree - 1 })
+    const isHot = () => view.flows.isHot(10, minHotDegree)
     expect(isHot()).toBe(false)
     // Ten seconds are too short for a measurement.
-    reportTraffic(view, busy, 10)
+    reportTraffic(view, busy, { seconds: 10 })
     expect(isHot()).toBe(false)
     reportTraffic(view, busy)
     expect(isHot()).toBe(true)
@@ -107,20 +109,23 @@ describe('balance-hot-region', () => {
         const moved = busy.find(({ id }) => id === plan.state.region.id)!
         moves.push(`${moved.id} ${plan.desc}`)
         moved.peers = peersAfter(plan)
-        reportTraffic(view, moved, 0)
+        reportTraffic(view, moved, { seconds: 0 })
       }
     }
     return moves
   }
 
-  const spread = (loads: readonly number[]) => Math.max(...loads) / Math.min(...loads)
+  const maxToMinRatio = (loads: readonly number[]) => Math.max(...loads) / Math.min(...loads)
 
   it('spreads hot leaders and converges', async () => {
     await forSeeds(20, (_seed, random) => {
       const busy = [10, 11, 12, 13, 14, 15].map((id): RegionTraffic => ({ id, peers: '1 2 3', bytes: 1e6, keys: 1000 }))
       const view = withTraffic(busy)
       const moves = settle(view, busy, random)
-      expect([1, 2, 3].map((id) => Math.round(view.flows.load('write', 'leader', id).keys))).toEqual([2000, 2000, 2000])
+
+      // Each store ends up with two of the six leaders, and none of the four that move does so twice.
+      const leaderKeys = [1, 2, 3].map((id) => Math.round(view.flows.load('write', 'leader', id).keys))
+      expect(leaderKeys).toEqual([2000, 2000, 2000])
       expect(moves).toHaveLength(4)
       expect(new Set(moves).size).toBe(4)
     })
@@ -131,10 +136,10 @@ describe('balance-hot-region', () => {
       const busy = [10, 11, 12, 13, 14, 15, 16, 17].map((id): RegionTraffic => {
         return { id, peers: id % 2 === 0 ? '1 2 3' : '2 3 1', bytes: 1e6 + id, keys: 1000 + id }
       })
-      const view = withTraffic(busy, 6)
+      const view = withTraffic(busy, { storeCount: 6 })
       expect(settle(view, busy, random).length).toBeLessThanOrEqual(40)
       const loads = [1, 2, 3, 4, 5, 6].map((id) => view.flows.load('write', 'peer', id).bytes)
-      expect(spread(loads), loads.join()).toBeLessThanOrEqual(1.7)
+      expect(maxToMinRatio(loads), loads.join()).toBeLessThanOrEqual(1.7)
     })
   })
 
@@ -144,7 +149,27 @@ describe('balance-hot-region', () => {
     expect(settle(view, busy, seededRandom(1))).toEqual([expect.stringMatching(/transfer-hot-read-leader$/)])
   })
 
-  it('applies a cooldown to a moved region, and counts moves in flight', () => {
+  it('applies a cooldown to a moved region', () => {
+    const cooldownMs = 180_000
+    const busy = [10, 11, 12].map((id): RegionTraffic => ({ id, peers: '1 2 3', bytes: 1e6, keys: 1000 }))
+    const view = withTraffic(busy)
+    const scheduler = balanceHotRegionScheduler.create({})
+    // No plan is executed, so the imbalance remains, and only the cooldown keeps a region from being chosen again.
+    const movedBetween = (fromMs: number, toMs: number) => {
+      const ids: number[] = []
+      for (let now = fromMs; now < toMs; now += 1000) {
+        const { plans } = scheduler.plan(view, { now, freeSlots: 4, random: seededRandom(now) })
+        ids.push(...plans.map(({ state }) => state.region.id))
+      }
+      return ids
+    }
+
+    const moved = movedBetween(0, cooldownMs)
+    expect(moved).toEqual([...new Set(moved)])
+    expect(movedBetween(cooldownMs, 2 * cooldownMs)).toContain(moved[0])
+  })
+
+  it('counts moves in flight', () => {
     const busy = [10, 11, 12].map((id): RegionTraffic => ({ id, peers: '1 2 3', bytes: 1e6, keys: 1000 }))
     const view = withTraffic(busy)
     const scheduler = balanceHotRegionScheduler.create({})
@@ -156,7 +181,9 @@ describe('balance-hot-region', () => {
         view.busyRegions.add(state.region.id)
       }
     }
-    expect(ids.length).toBe(2)
+
+    // Two of the three hot leaders must leave store 1. The third stays, although neither move has finished.
+    expect(ids).toHaveLength(2)
     expect(new Set(ids).size).toBe(2)
   })
 
@@ -167,6 +194,7 @@ describe('balance-hot-region', () => {
       reportTraffic(view, { id: 10, peers: '1 2 3', bytes: 1e6, keys: 1000 })
     }
     for (let seed = 0; seed < 30; seed++) {
+      // Never the hot region 10.
       expect(balanceRegions(view, seededRandom(seed))?.state.region.id).toBeGreaterThanOrEqual(50)
     }
   })
@@ -196,7 +224,7 @@ describe('grant-hot-region and shuffle-hot-region', () => {
 
   it('keeps hot regions on chosen stores, and leaves the others alone', () => {
     const [hot] = busy()
-    const view = withTraffic([hot!], 6)
+    const view = withTraffic([hot!], { storeCount: 6 })
     const requested = { 'store-leader-id': '5', 'store-id': '4,5,6' }
     const { change, create } = grantHotRegionScheduler
     const scheduler = create(change!({}, requested, view))
@@ -204,18 +232,20 @@ describe('grant-hot-region and shuffle-hot-region', () => {
       for (const plan of scheduler.plan(view, { now, freeSlots: 4, random: seededRandom(1) }).plans) {
         expect(plan.state.region.id).toBe(10)
         hot!.peers = peersAfter(plan)
-        reportTraffic(view, hot!, 0)
+        reportTraffic(view, hot!, { seconds: 0 })
       }
     }
-    expect(hot!.peers.split(' ').sort().join(' ')).toBe('4 5 6')
-    expect(hot!.peers.startsWith('5')).toBe(true)
+    const [leader, ...followers] = hot!.peers.split(' ')
+    expect(leader).toBe('5')
+    expect(followers.sort()).toEqual(['4', '6'])
+
     for (const request of [{}, { ...requested, 'store-leader-id': '1' }, { ...requested, 'store-id': 'all' }]) {
       expect(() => create(change!({}, request, view))).toThrow(InvalidSchedulerError)
     }
   })
 
   it('moves the leader of a hot region to any other store', () => {
-    const view = withTraffic(busy(), 5)
+    const view = withTraffic(busy(), { storeCount: 5 })
     const targets = new Set<number>()
     for (let seed = 0; seed < 30; seed++) {
       const context = { now: 0, freeSlots: 1, random: seededRandom(seed) }
@@ -236,7 +266,7 @@ it('equally busy regions are hot, and may move between the stores of a single ma
       view.flows.record(view.reported.report(report(of, traffic)).state)
     }
   expect(view.flows.isHot(10, 3)).toBe(true)
-  expect(view.flows.load('read', 'leader', 1).queries).toBe(4000)
+  expect(view.flows.load('read', 'leader', 1).queries, 'per second, of four regions').toBe((4 * 6000) / 6)
   expect(isHealthyAndReplicated(view.reported.byId(10)!, view)).toBe(true)
   // With a second machine, a single replica is too few.
   view.table.set(3, sampleStore(3, { labels: [{ key: 'host', value: 'b' }] }))

@@ -8,7 +8,7 @@ const range = (index: number, count: number) =>
   [index === 0 ? '' : `k${index + 1000}`, index === count - 1 ? '' : `k${index + 1001}`] as const
 
 describe('balance', () => {
-  it('converges from any start with the minimum number of moves, then stays idle', async () => {
+  it('converges from any start with nearly the minimum number of moves, then stays idle', async () => {
     await forSeeds(150, (_seed, random) => {
       const storeCount = 3 + randomBelow(random, 6)
       const regionCount = 1 + randomBelow(random, 60)
@@ -21,11 +21,11 @@ describe('balance', () => {
         placed(view, 10 + index, range(index, regionCount), on.join(' '), { sizeMiB: 1 + randomBelow(random, 90) })
       }
       const counts = () => view.stores.map(({ load }) => load.regionCount)
-      const extraArgs = (of: readonly number[]) => {
+      const surplusAboveMean = (of: readonly number[]) => {
         const mean = of.reduce((sum, count) => sum + count, 0) / of.length
         return of.reduce((sum, count) => sum + Math.max(0, Math.ceil(count - mean)), 0)
       }
-      const leastMoves = extraArgs(counts())
+      const leastMoves = surplusAboveMean(counts())
       let moves = 0
       for (; ; moves++) {
         const plan = balanceRegions(view, random)
@@ -48,8 +48,11 @@ describe('balance', () => {
   it('is deterministic except for the choice of region', () => {
     const view = sampleView(4)
     for (let index = 0; index < 10; index++) placed(view, 10 + index, range(index, 10), '1 2 3')
-    const plan = balanceRegions(view, seededRandom(1))!
-    expect(plan.voters).toContain(4)
+    const plans = Array.from({ length: 20 }, (_, seed) => balanceRegions(view, seededRandom(seed + 1))!)
+
+    expect(plans[0]!.voters).toContain(4)
+    for (const { voters } of plans) expect(voters).toEqual(plans[0]!.voters)
+    expect(new Set(plans.map(({ state }) => state.region.id)).size, 'distinct regions').toBeGreaterThan(1)
   })
 
   it('assigns replicas in proportion to store weight', () => {
@@ -62,13 +65,18 @@ describe('balance', () => {
       placed(view, region.id, keys, plan.voters.join(' '), { confVer: region.epoch.confVer + 2 })
       plan = balanceRegions(view, seededRandom(1))
     }
+    // 39 replicas, in the ratio 4 : 4 : 4 : 1.
     expect(view.stores.map(({ load }) => load.regionCount)).toEqual([12, 12, 12, 3])
   })
 
   it('scales the tolerance with the number of regions', () => {
+    // The stores differ by four replicas in both clusters. The tolerance is 90% of the mean: of 3, and then of 6.
     const view = sampleView(4, { tolerantSizeRatio: 0.9 })
-    for (let index = 0; index < 8; index++) placed(view, 10 + index, range(index, 8), index < 4 ? '1 2 3' : '2 3 4')
-    expect(balanceRegions(view, seededRandom(1))).toBe(undefined)
+    for (let index = 0; index < 4; index++) placed(view, 10 + index, range(index, 8), '1 2 3')
+    expect(balanceRegions(view, seededRandom(1)), 'with 4, 4, 4 and 0 replicas').toBeDefined()
+
+    for (let index = 4; index < 8; index++) placed(view, 10 + index, range(index, 8), '2 3 4')
+    expect(balanceRegions(view, seededRandom(1)), 'with 4, 8, 8 and 4 replicas').toBe(undefined)
   })
 
   it('skips unhealthy and busy regions, and stores that cannot accept a replica', () => {

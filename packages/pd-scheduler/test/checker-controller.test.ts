@@ -4,15 +4,16 @@ import { CheckerController } from '../src/checker-controller.ts'
 import { buildSteps } from '../src/operator-plan.ts'
 import { RuleIndex } from '../src/placement/rule-set.ts'
 import { RegionPatrol } from '../src/region-patrol.ts'
-import { wholeRange } from './sample-regions.ts'
+import { key, wholeRange } from './sample-regions.ts'
 import { rule, ruleSet } from './sample-rules.ts'
 import { placed, type SampleView, sampleStore, sampleView } from './sample-view.ts'
 
 const checkers = new CheckerController(simulatedClock())
+const mayMerge = true
 
 /** `checker: reason`. */
 function found(view: SampleView, state: ReturnType<typeof placed>): string {
-  const finding = checkers.check(state, view, true)
+  const finding = checkers.check(state, view, mayMerge)
   return finding === undefined ? 'nothing' : `${finding.checker}: ${finding.plans[0]?.desc}`
 }
 
@@ -34,8 +35,12 @@ describe('region checkers', () => {
   it('leave a joint configuration even if only a store that is being removed can take over the leader', () => {
     const view = sampleView(2)
     view.table.set(2, sampleStore(2, { state: 'Offline' }))
-    const [plan] = checkers.check(placed(view, 10, wholeRange, '1- 2+'), view, true)!.plans
-    expect(buildSteps(plan!, [], true)).toMatchObject([{ type: 'transfer-leader', to: 2 }, { type: 'leave-joint' }])
+    const [plan] = checkers.check(placed(view, 10, wholeRange, '1- 2+'), view, mayMerge)!.plans
+    const useJointConsensus = true
+    expect(buildSteps(plan!, [], useJointConsensus)).toMatchObject([
+      { type: 'transfer-leader', to: 2 },
+      { type: 'leave-joint' },
+    ])
   })
 
   it('split a region at rule boundaries before checking its peers', () => {
@@ -43,7 +48,7 @@ describe('region checkers', () => {
     view.rules = rulesWithBoundary
     const state = placed(view, 10, wholeRange, '1 2')
     expect(found(view, state)).toBe('split: rule-split-region')
-    expect(checkers.check(state, view, true)?.plans[0]?.finalStep).toMatchObject({ keys: [new Uint8Array([0x6d])] })
+    expect(checkers.check(state, view, mayMerge)?.plans[0]?.finalStep).toMatchObject({ keys: [key('m')] })
     expect(found(view, placed(view, 11, ['', 'm'], '1 2', { version: 2 }))).toBe('rule: add-rule-peer')
   })
 
@@ -88,13 +93,16 @@ describe('region patrol', () => {
     const patrol = new RegionPatrol(clock)
     const round = () => patrol.next(view.reported).map(({ region }) => region.id)
     expect(round()).toEqual([1, 2, 3])
-    expect(round()).toEqual([])
+    expect(round(), 'right after a pass').toEqual([])
     await clock.advance(5000)
-    expect(round()).toEqual([1, 2, 3])
+    expect(round(), 'five seconds later').toEqual([1, 2, 3])
+
     patrol.onOperatorNeeded()
-    expect(round()).toEqual([1, 2, 3])
-    expect(round()).toEqual([])
-    patrol.seek(new Uint8Array([0x62]))
+    expect(round(), 'after a pass that found work').toEqual([1, 2, 3])
+    expect(round(), 'after a pass that found none').toEqual([])
+
+    // A changed rule makes the patrol continue at the rule's first key.
+    patrol.seek(key('b'))
     expect(round()).toEqual([2, 3])
   })
 })

@@ -23,9 +23,11 @@ describe('evict-leader', () => {
     placed(view, 30, ['m', 'n'], '2 1 3')
     const { plans, pendingOperatorCount, explanation } = planned(view, evicting(view, 1))
     const gained = (id: number) => plans.filter(({ leader }) => leader === id).length
-    // Store 2 leads one region already, so it gets one or none fewer than store 3.
-    expect([gained(2), gained(3)]).toEqual([5, 5])
-    expect([pendingOperatorCount, explanation]).toEqual([10, undefined])
+    // Store 2 leads one region already, so the stores end up with six and five.
+    expect(gained(2)).toBe(5)
+    expect(gained(3)).toBe(5)
+    expect(pendingOperatorCount).toBe(10)
+    expect(explanation).toBeUndefined()
   })
 
   it('chooses only caught-up replicas on eligible stores, and reports what blocks the rest', () => {

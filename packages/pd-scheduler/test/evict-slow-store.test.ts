@@ -9,7 +9,10 @@ it('an evicted store stays evicted after a PD restart, until it reports', () => 
   const scheduler = evictSlowStoreScheduler.create({ 'evict-stores': [1] })
   const runOnce = () => scheduler.plan(view, { now: 0, freeSlots: 1, random: seededRandom(1) })
   view.table.set(1, sampleStore(1, { hasReported: false }))
-  expect([runOnce().plans.length, scheduler.pausedStores]).toEqual([1, [1]])
+  expect(runOnce().plans).toHaveLength(1)
+  expect(scheduler.pausedStores).toEqual([1])
+
   view.table.set(1, sampleStore(1))
-  expect([runOnce().plans.length, scheduler.pausedStores]).toEqual([0, []])
+  expect(runOnce().plans).toEqual([])
+  expect(scheduler.pausedStores).toEqual([])
 })

@@ -4,7 +4,8 @@ import { RegionsInfo } from '../src/regions/regions-info.ts'
 import { key, region, report } from './sample-regions.ts'
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
-const all = (reported: RegionsInfo) =>
+/** Every route as `<region>[<start>,<end>)`. */
+const routesOf = (reported: RegionsInfo) =>
   reported.routes
     .scan(key(''), key(''), 0)
     .map(({ region: { id, startKey, endKey } }) => `${id}[${text(startKey)},${text(endKey)})`)
@@ -20,7 +21,7 @@ it.each([
   const reported = new RegionsInfo()
   reported.report(report(before))
   reported.report(report(first))
-  expect(all(reported)).toEqual(between)
+  expect(routesOf(reported)).toEqual(between)
   expect(reported.routes.byKey(key('b'))).toBeDefined()
   expect(reported.routes.byKey(key('n'))).toBeDefined()
   expect(reported.routes.byId(2)).toBeDefined()
@@ -28,7 +29,7 @@ it.each([
   // Scheduling sees only what was reported.
   expect(reported.count).toBe(1)
   reported.report(report(second))
-  expect(all(reported)).toEqual(['3[a,m)', '2[m,z)'])
+  expect(routesOf(reported)).toEqual(['3[a,m)', '2[m,z)'])
   expect(reported.routes.byId(2)?.region).toEqual(right)
 })
 
@@ -63,7 +64,8 @@ it('every key that ever had a region has one, through any splits and merges', ()
       reported.report(report(regions[randomBelow(random, regions.length)]!))
     } catch {}
     const found = reported.routes.scan(key(''), key(''), 0).map((state) => state.region)
-    expect([found[0]!.startKey, found.at(-1)!.endKey]).toEqual([key(''), key('')])
+    expect(found[0]!.startKey).toEqual(key(''))
+    expect(found.at(-1)!.endKey).toEqual(key(''))
     for (const [at, { startKey }] of found.entries()) if (at > 0) expect(startKey).toEqual(found[at - 1]!.endKey)
   }
   for (const each of regions) reported.report(report(each))

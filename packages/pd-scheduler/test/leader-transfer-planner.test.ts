@@ -6,10 +6,14 @@ import { leadersOf, placed, type SampleView, sampleStore, sampleView, spread } f
 
 const ranges = [{ start: new Uint8Array(0), end: new Uint8Array(0) }]
 
+/** The tolerance applies only to the start of balancing. */
+const neededTransfers = (view: SampleView, { isBalancing }: { isBalancing: boolean }) =>
+  countNeededTransfers(view, isBalancing)
+
 /** Executes all planned moves until there are none. @returns the regions in the order in which they were moved */
 function settle(view: SampleView, random: Random, maxCount = 5): number[] {
   const moved: number[] = []
-  while (countNeededTransfers(view, moved.length > 0) > 0) {
+  while (neededTransfers(view, { isBalancing: moved.length > 0 }) > 0) {
     const moves = planLeaderTransfers(view, random, { maxCount, ranges })
     if (moves.length === 0) break
     for (const { regionId, target } of moves) {
@@ -41,7 +45,7 @@ describe('leader moves', () => {
       )
       // Where stores share few regions, a leader might have to go by way of a third store to make the last difference disappear.
       if (!isEverywhere) return
-      expect(countNeededTransfers(view, false)).toBe(0)
+      expect(neededTransfers(view, { isBalancing: false })).toBe(0)
       expect(new Set(moved).size).toBe(moved.length)
       expect(moved.length).toBeLessThanOrEqual(leastCount + storeCount)
     })
@@ -60,14 +64,21 @@ describe('leader moves', () => {
     spread(view, 30, (index) => ({ peers: '1 2 3', leader: 1, sizeMiB: index < 10 ? 100 : 10 }))
     settle(view, seededRandom(1))
     const sizes = view.stores.map(({ load }) => load.leaderSizeMiB)
-    expect(Math.max(...sizes) - Math.min(...sizes), sizes.join()).toBeLessThanOrEqual(100)
+    const largestRegionMiB = 100
+    expect(Math.max(...sizes) - Math.min(...sizes), sizes.join()).toBeLessThanOrEqual(largestRegionMiB)
   })
 
   it('start when stores differ by more than 2%, and continue until they are balanced', () => {
     const view = sampleView(3, {})
     spread(view, 303, (index) => ({ peers: '1 2 3', leader: index < 102 ? 1 : index < 202 ? 2 : 3 }))
     expect(leadersOf(view)).toEqual([102, 100, 101])
-    expect([countNeededTransfers(view, false), countNeededTransfers(view, true)]).toEqual([0, 1])
+    const lastRegionId = 10 + 302
+    expect(neededTransfers(view, { isBalancing: false }), 'to start at a difference of 2').toBe(0)
+    expect(neededTransfers(view, { isBalancing: true }), 'to continue at a difference of 2').toBe(1)
+
+    view.lead(lastRegionId, 1)
+    expect(leadersOf(view)).toEqual([103, 100, 100])
+    expect(neededTransfers(view, { isBalancing: false }), 'to start at a difference of 3').toBeGreaterThan(0)
   })
 
   it('target only caught-up replicas on eligible stores, within the ranges', () => {

@@ -8,8 +8,12 @@ import { StoreLimits } from '../src/store-limit.ts'
 import { wholeRange } from './sample-regions.ts'
 import { placed, type SampleView, sampleView } from './sample-view.ts'
 
-const all = () => true
+const allStoresUp = () => true
 
+/**
+ * `start(peers, voters)` starts an operator that takes region 10 from `peers` to `voters`. `report(now, peers)` is a
+ * heartbeat of that region.
+ */
 function sample() {
   const view = sampleView(5)
   const operators = new OperatorController(noTelemetry())
@@ -46,23 +50,28 @@ describe('operator controller', () => {
     expect(report(2, '1 2 3L', { confVer: 2 })?.step?.type).toBe('promote-learner')
     expect(operator.nextCommand(2)).toMatchObject({ epoch: { confVer: 2, version: 1 }, targetPeer: { id: 101 } })
     report(3, '1 2 3', { confVer: 3 })
-    expect([operator.status, operators.runningCount, operators.countOf('admin')]).toEqual(['success', 0, 0])
+    expect(operator.status).toBe('success')
+    expect(operators.runningCount).toBe(0)
+    expect(operators.countOf('admin')).toBe(0)
+
+    // The record of a finished operator is kept for ten minutes.
     expect(operators.record(10, 4)).toMatchObject({ status: 'success', desc: 'test', stepIndex: 2 })
     expect(operators.record(10, 700_000)).toBe(undefined)
   })
 
   it('cancels an operator on an unexpected conf change or an impossible step', () => {
-    const cases: [peers: string, voters: number[], then: string, confVer: number, why: RegExp][] = [
-      ['1 2 3', [1, 2, 4], '1 2 3', 3, /conf_ver changed unexpectedly/],
-      ['1 2', [1, 2, 3], '1 2 3L 4L', 4, /conf_ver changed unexpectedly/],
-    ]
-    for (const [peers, voters, then, confVer, failureReason] of cases) {
+    // In both, conf_ver has risen from 1 by more than the operator's finished steps account for.
+    for (const { peers, voters, reportedPeers, confVer } of [
+      { peers: '1 2 3', voters: [1, 2, 4], reportedPeers: '1 2 3', confVer: 3 },
+      { peers: '1 2', voters: [1, 2, 3], reportedPeers: '1 2 3L 4L', confVer: 4 },
+    ]) {
       const { operators, start, report } = sample()
       const operator = start(peers, voters)
-      report(1, then, { confVer })
+      report(1, reportedPeers, { confVer })
       expect(operator.status).toBe('cancelled')
-      expect(operators.record(10, 1)?.failureReason).toMatch(failureReason)
+      expect(operators.record(10, 1)?.failureReason).toMatch(/conf_ver changed unexpectedly/)
     }
+
     const { start, report } = sample()
     const removal = start('1 2 3', [2, 3], { leader: 2 })
     report(1, '1 2 3', { leader: 2 })
@@ -75,12 +84,15 @@ describe('operator controller', () => {
   it('resends unfinished steps, and eventually times out', () => {
     const { operators, start } = sample()
     const operator = start('1 2 3', [1, 2, 3], { leader: 2 })
+    const [resendMs, timeoutMs] = [2000, 10_000]
+    const resentAt = (now: number) => operators.poll(now, allStoresUp).map(({ step }) => step.type)
     operator.nextCommand(0)
-    expect(operators.poll(1999, all)).toEqual([])
-    expect(operators.poll(2000, all).map(({ step }) => step.type)).toEqual(['transfer-leader'])
-    expect(operators.poll(3999, all)).toEqual([])
-    expect(operators.poll(4000, all).length).toBe(1)
-    expect(operators.poll(10_000, all)).toEqual([])
+
+    expect(resentAt(resendMs - 1)).toEqual([])
+    expect(resentAt(resendMs)).toEqual(['transfer-leader'])
+    expect(resentAt(2 * resendMs - 1)).toEqual([])
+    expect(resentAt(2 * resendMs)).toEqual(['transfer-leader'])
+    expect(resentAt(timeoutMs)).toEqual([])
     expect(operator.status).toBe('timeout')
   })
 
@@ -97,8 +109,12 @@ describe('operator controller', () => {
     expect(operators.influence.forStore(4)).toMatchObject({ regionCount: 1, incomingPeerCount: 1 })
     expect(operators.influence.forStore(1)).toMatchObject({ regionCount: -1, leaderCount: -1 })
     expect(operators.influence.forStore(2)).toMatchObject({ leaderCount: 1 })
+
+    // The new peer has been added.
     report(1, '1 2 3 4L', { confVer: 2 })
     expect(operators.influence.forStore(4)).toEqual(noInfluence)
+
+    // The leader has been transferred. Only the removal from store 1 remains.
     report(2, '1 2 3 4L', { confVer: 2, leader: 2 })
     expect(operators.influence.forStore(2)).toEqual(noInfluence)
     expect(operators.influence.forStore(1)).toMatchObject({ regionCount: -1, leaderCount: 0 })
@@ -114,19 +130,25 @@ describe('operator controller', () => {
     const merged = placed(view, 11, ['', ''], '1 2 3', { version: 3 })
     operators.onRegionRemoved(10, 11, 2)
     operators.onHeartbeat(merged, 2)
-    expect([source.status, target.status]).toEqual(['success', 'success'])
+    expect(source.status).toBe('success')
+    expect(target.status).toBe('success')
   })
 
   it('cancels a merge if the target changes, or another region replaces the source', () => {
-    const first = merging()
-    first.operators.onHeartbeat(placed(first.view, 11, ['b', ''], '1 2 3', { version: 2 }), 1)
-    expect([first.source.status, first.target.status]).toEqual(['cancelled', 'cancelled'])
-    const second = merging()
-    second.operators.onRegionRemoved(10, 12, 1)
-    expect([second.source.status, second.target.status]).toEqual(['cancelled', 'cancelled'])
+    const changed = merging()
+    changed.operators.onHeartbeat(placed(changed.view, 11, ['b', ''], '1 2 3', { version: 2 }), 1)
+    expect(changed.source.status).toBe('cancelled')
+    expect(changed.target.status).toBe('cancelled')
+
+    const replaced = merging()
+    const otherRegionId = 12
+    replaced.operators.onRegionRemoved(10, otherRegionId, 1)
+    expect(replaced.source.status).toBe('cancelled')
+    expect(replaced.target.status).toBe('cancelled')
   })
 })
 
+/** The two running operators that merge region 10, the source, into region 11. */
 function merging() {
   const view: SampleView = sampleView(3)
   const operators = new OperatorController(noTelemetry())
@@ -148,8 +170,13 @@ function merging() {
 }
 
 describe('store limits', () => {
+  const [largeMiB, smallMiB, emptyMiB] = [96, 10, 1]
+
   it('admit one large replica, five small ones, or any number of empty ones at a time', () => {
-    const limits = new StoreLimits((_, flow) => (flow === 'add-peer' ? 15 : 15))
+    const perMinute = 15
+    const intervalMs = 60_000 / perMinute
+    const limits = new StoreLimits(() => perMinute)
+    /** Adds as many peers to store 1 as the limit admits, but at most 100. */
     const burst = (sizeMiB: number, now: number) => {
       let count = 0
       while (count < 100 && limits.isAvailable(1, 'add-peer', sizeMiB, now)) {
@@ -158,20 +185,24 @@ describe('store limits', () => {
       }
       return count
     }
-    expect(burst(96, 0)).toBe(1)
-    expect(limits.isAvailable(1, 'remove-peer', 96, 0)).toBe(true)
-    expect(limits.isAvailable(2, 'add-peer', 96, 0)).toBe(true)
-    // 15 per minute is one every 4 s.
-    expect(limits.isAvailable(1, 'add-peer', 96, 3999)).toBe(false)
-    expect(burst(96, 4000)).toBe(1)
-    expect(burst(10, 60_000)).toBe(5)
-    expect(burst(1, 60_000)).toBe(100)
+
+    expect(burst(largeMiB, 0)).toBe(1)
+    expect(limits.isAvailable(1, 'remove-peer', largeMiB, 0), 'removals have their own limit').toBe(true)
+    expect(limits.isAvailable(2, 'add-peer', largeMiB, 0), 'so has each store').toBe(true)
+    expect(limits.isAvailable(1, 'add-peer', largeMiB, intervalMs - 1)).toBe(false)
+    expect(burst(largeMiB, intervalMs)).toBe(1)
+    expect(burst(smallMiB, 60_000)).toBe(5)
+    expect(burst(emptyMiB, 60_000)).toBe(100)
   })
 
   it('allow a burst of one second at rates above one per second', () => {
-    const limits = new StoreLimits((_, flow) => (flow === 'add-peer' ? 120 : 0))
-    for (let count = 0; count < 2; count++) limits.take(1, 'add-peer', 96, 0)
-    expect(limits.isAvailable(1, 'add-peer', 96, 0)).toBe(false)
-    expect(limits.isAvailable(1, 'add-peer', 96, 500)).toBe(true)
+    const perSecond = 2
+    const limits = new StoreLimits((_, flow) => (flow === 'add-peer' ? 60 * perSecond : 0))
+    for (let count = 0; count < perSecond; count++) {
+      expect(limits.isAvailable(1, 'add-peer', largeMiB, 0)).toBe(true)
+      limits.take(1, 'add-peer', largeMiB, 0)
+    }
+    expect(limits.isAvailable(1, 'add-peer', largeMiB, 0)).toBe(false)
+    expect(limits.isAvailable(1, 'add-peer', largeMiB, 1000 / perSecond)).toBe(true)
   })
 })

@@ -7,7 +7,8 @@ import { formatStep, type OperatorStep } from '../src/operator-step.ts'
 import { wholeRange } from './sample-regions.ts'
 import { peersOf, placed, sampleView } from './sample-view.ts'
 
-function steps(peers: string, plan: Partial<OperatorPlan>, joint = true): string[] {
+/** The steps that take a region from `peers`, of which the first leads, to the placement in `plan`. */
+function steps(peers: string, plan: Partial<OperatorPlan>, { joint = true } = {}): string[] {
   const state = placed(sampleView(9), 10, wholeRange, peers)
   const whole: OperatorPlan = {
     desc: 'test',
@@ -36,7 +37,7 @@ describe('operator steps', () => {
       'leave joint state, promote learner peers [104 on store 4], demote voter peers [103 on store 3]',
       'remove peer on store 3',
     ])
-    expect(steps('1 2 3', { voters: [1, 2, 4] }, false)).toEqual([
+    expect(steps('1 2 3', { voters: [1, 2, 4] }, { joint: false })).toEqual([
       'add learner peer 104 on store 4',
       'promote learner peer 104 on store 4 to voter',
       'remove peer on store 3',
@@ -50,7 +51,7 @@ describe('operator steps', () => {
       'transfer leader from store 1 to store 4',
       'leave joint state, promote learner peers [104 on store 4], demote voter peers [101 on store 1]',
     ])
-    expect(steps('1', { voters: [2] }, false)).toEqual([
+    expect(steps('1', { voters: [2] }, { joint: false })).toEqual([
       'add learner peer 102 on store 2',
       'promote learner peer 102 on store 2 to voter',
       'transfer leader from store 1 to store 2',

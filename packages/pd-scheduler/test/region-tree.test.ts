@@ -118,8 +118,8 @@ describe('region tree', () => {
       expect(tree.find(key('01234x'))?.region.id).toBe(1235)
       expect(tree.findPrevious(key('01234x'))?.region.id).toBe(1234)
       const merged = { region: region(9999, [text(100), text(2900)]) }
-      expect(tree.replace(merged).length).toBe(2800)
-      expect(tree.count).toBe(201)
+      expect(tree.replace(merged)).toHaveLength(2900 - 100)
+      expect(tree.count).toBe(3000 - (2900 - 100) + 1)
     }
   })
 

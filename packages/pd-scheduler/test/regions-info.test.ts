@@ -18,8 +18,8 @@ describe('region cache', () => {
     ]
     for (const each of wrong)
       expect(() => validateRegionHeartbeat(each)).toThrow(expect.objectContaining({ code: 'PD_INVALID_REGION' }))
-    validateRegionHeartbeat(report(valid))
-    validateRegionHeartbeat(report(region(2, ['a', ''])))
+    expect(() => validateRegionHeartbeat(report(valid))).not.toThrow()
+    expect(() => validateRegionHeartbeat(report(region(2, ['a', ''])))).not.toThrow()
   })
 
   it('rejects stale heartbeats without changing state', () => {
@@ -27,10 +27,12 @@ describe('region cache', () => {
     const known = region(2, ['b', 'd'], { version: 5, confVer: 5 })
     reported.report(report(known, { term: 8 }))
     const stale = [
+      // The same region, with a lower version, conf_ver or term.
       report(region(2, ['b', 'd'], { version: 4, confVer: 5 }), { term: 8 }),
       report(region(2, ['b', 'd'], { version: 5, confVer: 4 }), { term: 8 }),
       report(region(2, ['b', 'd'], { version: 6, confVer: 4 }), { term: 8 }),
       report(known, { term: 7 }),
+      // Another region that overlaps it, with a lower version.
       report(region(3, ['a', 'c'], { version: 4, confVer: 9 }), { term: 9 }),
       report(region(3, ['c', ''], { version: 4, confVer: 9 }), { term: 9 }),
     ]
@@ -62,6 +64,7 @@ describe('region cache', () => {
   it('accepts a region recreated by unsafe recovery, but not the initial region', () => {
     const reported = new RegionsInfo()
     reported.report(report(region(2, ['b', 'd'], { version: 5, confVer: 5 }), { term: 8 }))
+    // Unsafe recovery creates regions with the initial epoch.
     const recreated = region(9, ['b', 'd'], { version: 1, confVer: 1 })
     reported.report(report(recreated, { term: 1 }))
     expect(reported.byKey(key('c'))?.region).toEqual(recreated)
@@ -72,13 +75,16 @@ describe('region cache', () => {
 
   it('reports whether a region must be persisted', () => {
     const reported = new RegionsInfo()
-    const saved = (...args: Parameters<typeof report>) => reported.report(report(...args)).needsPersist
+    const needsPersist = (...args: Parameters<typeof report>) => reported.report(report(...args)).needsPersist
     const first = region(2, wholeRange)
-    expect(saved(first)).toBe(true)
-    expect(saved(first, { bytesWritten: 99, approximateSizeBytes: 99 * MiB, term: 6 })).toBe(false)
-    expect(saved(region(2, wholeRange, { version: 2 }), { term: 6 })).toBe(true)
-    expect(saved(region(2, wholeRange, { version: 2, confVer: 2 }), { term: 6 })).toBe(true)
-    expect(saved(region(2, wholeRange, { version: 2, confVer: 2, stores: [1, 2] }), { term: 6 })).toBe(true)
+    expect(needsPersist(first)).toBe(true)
+    expect(
+      needsPersist(first, { bytesWritten: 99, approximateSizeBytes: 99 * MiB, term: 6 }),
+      'the same epoch and peers',
+    ).toBe(false)
+    expect(needsPersist(region(2, wholeRange, { version: 2 }), { term: 6 })).toBe(true)
+    expect(needsPersist(region(2, wholeRange, { version: 2, confVer: 2 }), { term: 6 })).toBe(true)
+    expect(needsPersist(region(2, wholeRange, { version: 2, confVer: 2, stores: [1, 2] }), { term: 6 })).toBe(true)
   })
 
   it('counts an empty region as one MiB and keeps a size that is not reported', () => {
@@ -93,19 +99,23 @@ describe('region cache', () => {
 
   it("prefers scanned statistics to a new leader's estimate, until the region changes", () => {
     const reported = new RegionsInfo()
-    const after = (approximateSizeBytes: number, approximateKeyCount: number, version = 1) => {
+    const after = (heartbeat: { bytes: number; keys: number; version?: number }) => {
+      const { bytes: approximateSizeBytes, keys: approximateKeyCount, version = 1 } = heartbeat
       const of = region(2, wholeRange, { version })
       const { state } = reported.report(report(of, { approximateSizeBytes, approximateKeyCount }))
-      return [state.approximateSizeMiB, state.approximateKeyCount]
+      return { sizeMiB: state.approximateSizeMiB, keys: state.approximateKeyCount }
     }
-    expect(after(2 * MiB, 0)).toEqual([2, 0])
-    expect(after(9 * MiB, 300)).toEqual([9, 300])
-    expect(after(3 * MiB, 0)).toEqual([9, 300])
-    expect(after(0, 0)).toEqual([9, 300])
-    expect(after(3 * MiB, 0, 2)).toEqual([3, 0])
-    expect(after(8 * MiB, 200, 2)).toEqual([8, 200])
+
+    // Only a scan counts keys. A size without keys is an estimate.
+    expect(after({ bytes: 2 * MiB, keys: 0 })).toEqual({ sizeMiB: 2, keys: 0 })
+    expect(after({ bytes: 9 * MiB, keys: 300 })).toEqual({ sizeMiB: 9, keys: 300 })
+    expect(after({ bytes: 3 * MiB, keys: 0 })).toEqual({ sizeMiB: 9, keys: 300 })
+    expect(after({ bytes: 0, keys: 0 })).toEqual({ sizeMiB: 9, keys: 300 })
+
+    expect(after({ bytes: 3 * MiB, keys: 0, version: 2 })).toEqual({ sizeMiB: 3, keys: 0 })
+    expect(after({ bytes: 8 * MiB, keys: 200, version: 2 })).toEqual({ sizeMiB: 8, keys: 200 })
     // Everything was deleted.
-    expect(after(1, 0, 2)).toEqual([1, 0])
+    expect(after({ bytes: 1, keys: 0, version: 2 })).toEqual({ sizeMiB: 1, keys: 0 })
   })
 
   it('ignores a traffic counter that has wrapped', () => {
@@ -123,9 +133,9 @@ describe('region cache', () => {
     reported.report(report(region(5, ['m', ''], { version: 2, stores: [1] }), { approximateSizeBytes: 3 * MiB }))
     expect(reported.storeLoad(1)).toEqual({
       regionCount: 2,
-      regionSizeMiB: 13,
+      regionSizeMiB: 10 + 3,
       leaderCount: 2,
-      leaderSizeMiB: 13,
+      leaderSizeMiB: 10 + 3,
       pendingPeerCount: 0,
     })
     expect(reported.storeLoad(3)).toEqual({
@@ -135,10 +145,12 @@ describe('region cache', () => {
       leaderSizeMiB: 0,
       pendingPeerCount: 1,
     })
+
+    // Region 2 grows, and its leader moves to store 2.
     reported.report(report(three, { leader: three.peers[1]!, term: 6, approximateSizeBytes: 20 * MiB }))
     expect(reported.storeLoad(1)).toEqual({
       regionCount: 2,
-      regionSizeMiB: 23,
+      regionSizeMiB: 20 + 3,
       leaderCount: 1,
       leaderSizeMiB: 3,
       pendingPeerCount: 0,
@@ -150,6 +162,8 @@ describe('region cache', () => {
       leaderSizeMiB: 20,
       pendingPeerCount: 0,
     })
+
+    // Region 5 absorbs region 2, and is now only on store 3.
     const merged = region(5, wholeRange, { version: 4, stores: [3] })
     expect(reported.report(report(merged)).removed.map((state) => state.region.id)).toEqual([2])
     for (const store of [1, 2]) {

@@ -16,6 +16,7 @@ function format(plan: OperatorPlan | undefined): string {
 
 const planned = (state: RegionState, view: SampleView) => checkRules(state, view.rules.forRegion(state.region)!, view)
 
+/** Checks a region with these peers: see `peersOf`. Returns the plan's reason and the placement that it aims at. */
 const check = (view: SampleView, peers: string, fields: Parameters<typeof placed>[4] = {}) =>
   format(planned(placed(view, 10, wholeRange, peers, fields), view))
 
@@ -28,7 +29,7 @@ describe('rule checker', () => {
     const view = sampleView(4)
     placed(view, 9, ['a', 'b'], '3', { version: 9, sizeMiB: 50 })
     expect(format(planned(placed(view, 10, ['b', ''], '1 2', { version: 9 }), view))).toBe('add-rule-peer: 1 2 4')
-    expect(check(sampleView(2), '1 2')).toBe('nothing')
+    expect(check(sampleView(2), '1 2'), 'without a third store').toBe('nothing')
     expect(check(sampleView(4, { enableMakeUpReplica: false }), '1 2')).toBe('nothing')
   })
 
@@ -44,15 +45,15 @@ describe('rule checker', () => {
     for (const fields of unfit) {
       const view = sampleView(3)
       view.table.set(3, sampleStore(3, fields))
-      expect(check(view, '1 2')).toBe('nothing')
+      expect(check(view, '1 2'), JSON.stringify(fields)).toBe('nothing')
     }
   })
 
   it('replaces a peer on a down store, but not one that is only unresponsive', () => {
     const view = sampleView(4)
-    expect(check(view, '1 2 3', { down: [3] })).toBe('nothing')
+    expect(check(view, '1 2 3', { down: [3] }), 'only the peer is down').toBe('nothing')
     view.table.set(3, sampleStore(3, { state: 'Down' }))
-    expect(check(view, '1 2 3')).toBe('nothing')
+    expect(check(view, '1 2 3'), 'only the store is down').toBe('nothing')
     expect(check(view, '1 2 3', { down: [3], confVer: 2 })).toBe('replace-rule-down-peer: 1 2 4')
     expect(check(view, '1 2 3 4', { down: [3], confVer: 3 })).toBe('remove-orphan-peer: 1 2 4')
   })
@@ -65,7 +66,7 @@ describe('rule checker', () => {
     expect(plan?.leaderCandidateIds).toEqual([2, 3])
     expect(check(view, '1 2 3 4', { confVer: 2 })).toBe('remove-orphan-peer: 2 3 4')
     view.table.delete(4)
-    expect(check(view, '1 2 3', { confVer: 3 })).toBe('nothing')
+    expect(check(view, '1 2 3', { confVer: 3 }), 'without a store to move to').toBe('nothing')
   })
 
   it('removes extra peers, least healthy first, without losing the quorum', () => {
@@ -86,6 +87,7 @@ describe('rule checker', () => {
   })
 
   it('isolates replicas, and waits for a store that is only busy', () => {
+    /** Stores 1 and 2 are in zone a, 3 in b, 4 and 5 in c. */
     const zoned = () => {
       const view = sampleView(0, { locationLabels: ['zone', 'host'] })
       for (const [id, zone] of ['a', 'a', 'b', 'c', 'c'].entries()) {
@@ -137,11 +139,11 @@ describe('rule checker', () => {
       expect(check(learner, '5 1 3', { confVer: 2 })).toBe('fix-demote-voter: 1 3 / 5')
       const leader = zoned('leader 1 zone=b', 'voter 2 zone=a')
       const plan = planned(placed(leader, 10, wholeRange, '1 2 3'), leader)
-      expect([plan?.desc, plan?.leader]).toEqual(['fix-leader-role', 3])
+      expect(plan).toMatchObject({ desc: 'fix-leader-role', leader: 3 })
       expect(check(leader, '1 2 3', { leader: 3, confVer: 2 })).toBe('nothing')
       const follower = zoned('voter 2 zone=a', 'follower 1 zone=c')
       const away = planned(placed(follower, 10, wholeRange, '5 1 2'), follower)
-      expect([away?.desc, away?.leader]).toEqual(['fix-follower-role', 1])
+      expect(away).toMatchObject({ desc: 'fix-follower-role', leader: 1 })
     })
 
     it('delays a role change until the peer has caught up', () => {

@@ -2,6 +2,9 @@ import type { StoreStats } from '@stratakv/core'
 import { expect, it } from 'vitest'
 import { SlowStoreDetector } from '../src/slow-store-detector.ts'
 
+/** The slow scores. A suspect becomes slow after two seconds. */
+const [healthy, suspect, slow] = [1, 50, 100]
+
 /** A number is a log latency. */
 type Report = number | (Partial<StoreStats> & { readonly host?: string; readonly isEvicted?: boolean })
 
@@ -9,7 +12,7 @@ type Report = number | (Partial<StoreStats> & { readonly host?: string; readonly
 function detect() {
   const detector = new SlowStoreDetector()
   let now = 0
-  return (reports: readonly Report[], waitMs = 2000) => {
+  return (reports: readonly Report[], { waitMs = 2000 } = {}) => {
     const stores = reports.map((report, storeId) => {
       const { host = '', isEvicted = false, ...stats } = typeof report === 'number' ? { logLatencyMs: report } : report
       return {
@@ -27,6 +30,7 @@ function detect() {
 const backlog = { engineLatencyMs: 400, applyDelayMs: 900 }
 const onHost = { host: 'a', logLatencyMs: 200 }
 
+// Each row has a report for each store, and the positions of the stores that are slow.
 it.each<[string, Report[], number[]]>([
   ['one slow log', [200, 1, 2], [0]],
   ['one apply backlog', [1, backlog, 1], [1]],
@@ -57,31 +61,34 @@ it.each<[string, Report[], number[]]>([
   ],
   ['a long compaction that delays nobody', [{ compactionMs: 20_000 }, 1, 1], []],
   ['a single store', [900], []],
-])('judges %s', (_, reports, slow) => {
-  expect(detect()(reports).flatMap((score, id) => (score === 100 ? id : []))).toEqual(slow)
+])('judges %s', (_, reports, slowStores) => {
+  expect(detect()(reports).flatMap((score, id) => (score === slow ? id : []))).toEqual(slowStores)
 })
 
 it('waits for the other reports when all disks slow down', () => {
   const report = detect()
-  expect(report([200, 1, 1], 1500)).toEqual([50, 1, 1])
-  expect(report([200, 200, 200])).toEqual([1, 1, 1])
+  expect(report([200, 1, 1], { waitMs: 1500 })).toEqual([suspect, healthy, healthy])
+  expect(report([200, 200, 200])).toEqual([healthy, healthy, healthy])
 })
 
 it('releases a store once it has been well within the limits for ten seconds', () => {
   const report = detect()
-  report([25, 1, 1])
-  expect(report([15, 1, 1], 60_000)[0]).toBe(100)
-  expect(report([1, 1, 1], 9000)[0]).toBe(100)
-  expect(report([1, 1, 1], 1000)[0]).toBe(1)
-  expect(report([25, 1, 1], 1000)[0], 'a relapse needs confirmation too').toBe(50)
+  const scoreAfter = (waitMs: number, logLatencyMs: number) => report([logLatencyMs, 1, 1], { waitMs })[0]
+  expect(scoreAfter(2000, 25)).toBe(slow)
+
+  expect(scoreAfter(60_000, 15), 'within the limit, but not within half of it').toBe(slow)
+  expect(scoreAfter(9000, 1), 'fast for nine seconds').toBe(slow)
+  expect(scoreAfter(1000, 1), 'fast for ten seconds').toBe(healthy)
+  expect(scoreAfter(1000, 25), 'a relapse needs confirmation too').toBe(suspect)
 })
 
 it('does not release a slow store that is the first to report to a new PD leader', () => {
-  expect(detect()([200])).toEqual([50])
+  expect(detect()([200])).toEqual([suspect])
 })
 
 it('judges a recovered store like any other, although it is still evicted for flapping', () => {
   const report = detect()
-  expect(report([{ isEvicted: true }, 1, 1], 10_000)[0]).toBe(50)
-  expect(report([{ isEvicted: true, applyDelayMs: 5000, compactionMs: 9000 }, 1, 1])[0]).toBe(1)
+  expect(report([{ isEvicted: true }, 1, 1], { waitMs: 10_000 })[0]).toBe(suspect)
+  // Ten seconds later it has recovered, and delays that would keep a slow store slow no longer count.
+  expect(report([{ isEvicted: true, applyDelayMs: 5000, compactionMs: 9000 }, 1, 1])[0]).toBe(healthy)
 })

@@ -16,6 +16,7 @@ const keyOf = (id: number) => Uint8Array.of(0xff, id)
 const context = (now = 0) => ({ now, freeSlots: 4, random: seededRandom(1) })
 const invalid = (argument: string) => expect.objectContaining({ code: 'CORE_INVALID_ARGUMENT', argument })
 
+/** A region of 10 MiB with the keys from `keyOf(id)` to `keyOf(id + 1)`. Peer ids are `10 * id + storeId`. */
 function shard(id: number, leader = 1, storeIds = [1, 2, 3]) {
   const peers = storeIds.map((storeId): Peer => ({ id: 10 * id + storeId, storeId, role: 'voter' }))
   const region = { id, startKey: keyOf(id), endKey: keyOf(id + 1), epoch: { version: 1, confVer: 1 }, peers }
@@ -28,6 +29,7 @@ const fourStores = [...storesWith(), { id: 4 }]
 const viewOf = (cluster: Partial<ClusterDescription> = {}) =>
   createClusterView({ stores: storesWith(), regions, ...cluster })
 const traffic = { bytesRead: MiB(10), keysRead: 10_000, intervalStart: 0, intervalEnd: 1 }
+/** Of the 30 regions, the first four are read-hot. */
 const hot = { stores: fourStores, regions: regions.map((each, at) => (at < 4 ? { ...each, ...traffic } : each)) }
 
 describe('createScheduler', () => {
@@ -64,7 +66,7 @@ describe('createScheduler', () => {
     const { plans } = createScheduler(options).plan(viewOf(cluster), context())
     expect(plans).not.toEqual([])
     if ('ranges' in options || 'range' in options)
-      for (const { state } of plans) expect(state.region.id).toBeLessThan(7)
+      for (const { state } of plans) expect(state.region.id, 'within the range').toBeLessThan(7)
   })
 
   it('plans no surplus transfers while earlier ones are running', () => {
@@ -76,11 +78,12 @@ describe('createScheduler', () => {
       const { plans } = balancer.plan(viewOf({ regions: current, running }), context(1000 * second))
       transferCount += plans.length
       running.push(...plans)
+      // Only one transfer finishes per second.
       for (const { state, leader } of running.splice(0, 1))
         current[state.region.id - 1] = shard(state.region.id, leader)
     }
     expect(viewOf({ regions: current }).stores.map(({ load }) => load.leaderCount)).toEqual([10, 10, 10])
-    expect(transferCount).toBe(20)
+    expect(transferCount, 'store 1 gives away 20 of its 30 leaders').toBe(20)
   })
 
   it('reports the stores that it has started to evict', () => {
@@ -117,7 +120,8 @@ describe('checkRegion', () => {
       planSteps(plan!, { allocatePeerId: () => 99, useJointConsensus }).map(({ type }) => type)
     expect(typesOf(false)).toEqual(['add-learner', 'promote-learner', 'transfer-leader', 'remove-peer'])
     expect(typesOf(true)).toEqual(['add-learner', 'transfer-leader', 'enter-joint', 'leave-joint', 'remove-peer'])
-    expect(() => planSteps(plan!, { allocatePeerId: () => 11 })).toThrow(invalid('options.allocatePeerId'))
+    const idInUse = regions[0]!.leader.id
+    expect(() => planSteps(plan!, { allocatePeerId: () => idInUse })).toThrow(invalid('options.allocatePeerId'))
   })
 
   it('leaves a region with a running plan alone', () => {
@@ -131,7 +135,9 @@ describe('checkRegion', () => {
     const startKey = Uint8Array.of(...keyOf(2), 1)
     const rules = [{ id: 'voters' }, { id: 'copy', role: 'learner', count: 1, startKey }] as const
     const view = viewOf({ stores: fourStores, rules })
-    expect([1, 2, 3].map((id) => checkRegion(view, id)?.checker)).toEqual([undefined, 'split', 'rule'])
+    expect(checkRegion(view, 1), 'before the second rule').toBeUndefined()
+    expect(checkRegion(view, 2)?.checker, 'across its start').toBe('split')
+    expect(checkRegion(view, 3)?.checker, 'within it').toBe('rule')
   })
 
   it('merges only on request', () => {
@@ -147,8 +153,10 @@ describe('checkRegion', () => {
 describe('createClusterView', () => {
   it('finds hot regions regardless of their order', () => {
     expect(viewOf(hot).flows.hot('read', 3)).toHaveLength(4)
-    expect(viewOf(hot).flows.load('read', 'leader', 1).bytes).toBe(MiB(40))
-    expect(viewOf({ regions: regions.map((each) => ({ ...each, ...traffic })) }).flows.hot('read', 1)).toEqual([])
+    expect(viewOf({ ...hot, regions: hot.regions.toReversed() }).flows.hot('read', 3)).toHaveLength(4)
+    expect(viewOf(hot).flows.load('read', 'leader', 1).bytes).toBe(4 * traffic.bytesRead)
+    const uniform = viewOf({ regions: regions.map((each) => ({ ...each, ...traffic })) })
+    expect(uniform.flows.hot('read', 1), 'under uniform load').toEqual([])
   })
 
   it.each([
