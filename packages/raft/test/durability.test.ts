@@ -24,21 +24,22 @@ describe('durability across a crash', () => {
     storage.setHardState({ term: 2, vote: 1, commit: 1 })
     storage.append([{ type: 'normal', term: 2, index: 2, data: text('x'), context: noBytes }])
     const node = new SyncNode({ storage, confChangeCodec: noConfChanges, random: seededRandom(1) }, options)
-    const reads: number[] = []
+    const readIndexes: number[] = []
     const run = () => {
       while (node.hasReady) {
         const ready = node.ready()
         if (ready.hardState !== undefined) storage.setHardState(ready.hardState)
         storage.append(ready.entries)
-        reads.push(...ready.readStates.map(({ index }) => index))
+        readIndexes.push(...ready.readStates.map(({ index }) => index))
         node.advance()
-        if (node.role === 'leader' && reads.length === 0) node.readIndex(text('r'))
+        if (node.role === 'leader' && readIndexes.length === 0) node.readIndex(text('r'))
       }
     }
     node.campaign()
     run()
-    for (const index of reads) expect(index).toBeGreaterThanOrEqual(2)
-    expect(reads.length).toBeGreaterThan(0)
+
+    expect(readIndexes).not.toEqual([])
+    for (const index of readIndexes) expect(index, 'covers the acknowledged entry').toBeGreaterThanOrEqual(2)
   })
 
   it('holds back vote requests until their term and log are durable', () => {

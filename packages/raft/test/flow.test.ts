@@ -48,16 +48,18 @@ describe("a follower's Progress", () => {
       isLearner: false,
       inflights: new Inflights(1),
     })
-    progress.reject(5, 2)
-    expect(progress.next).toBe(6)
+    const [rejectedIndex, matchHint] = [5, 2]
+    progress.reject(rejectedIndex, matchHint)
+    expect(progress.next).toBe(progress.match + 1)
+    expect(progress.match).toBe(5)
   })
 
-  /** The follower agrees with the leader's log up to `same`. Its responses arrive late, twice, or never. */
+  /** The follower agrees with the leader's log up to `commonIndex`. Its responses arrive late, twice, or never. */
   it('finds where the logs diverge and replicates from there, despite lost and duplicated messages', async () => {
     await forSeeds(seedCount, (_seed, random) => {
       const leaderLast = 1 + randomBelow(random, 60)
-      const same = randomBelow(random, leaderLast + 1)
-      let followerLast = same
+      const commonIndex = randomBelow(random, leaderLast + 1)
+      let followerLast = commonIndex
       const maxCount = 1 + randomBelow(random, 4)
       const progress = new Progress({
         match: 0,
@@ -67,7 +69,7 @@ describe("a follower's Progress", () => {
         inflights: new Inflights(maxCount),
       })
       const responses: { readonly isAccepted: boolean; readonly index: number; readonly hint: number }[] = []
-      const send = (isLost: boolean) => {
+      const send = ({ isLost }: { isLost: boolean }) => {
         if (progress.isPaused) return
         const prevIndex = progress.next - 1
         const isFull = progress.state === 'replicate' && progress.inflights.isFull
@@ -99,7 +101,7 @@ describe("a follower's Progress", () => {
       for (let step = 0; step < 300; step++) {
         const what = randomBelow(random, 12)
         if (what === 0 && progress.state === 'replicate') progress.becomeProbe()
-        else if (what < 6) send(what === 1)
+        else if (what < 6) send({ isLost: what === 1 })
         else respond()
         expect(progress.match).toBeLessThan(progress.next)
         expect(progress.match).toBeLessThanOrEqual(followerLast)
@@ -110,7 +112,7 @@ describe("a follower's Progress", () => {
         while (responses.length > 0) respond()
         progress.isFlowPaused = false
         if (progress.state === 'replicate' && progress.inflights.isFull) progress.becomeProbe()
-        send(false)
+        send({ isLost: false })
       }
       expect(progress.match).toBe(leaderLast)
     })
@@ -120,21 +122,27 @@ describe("a follower's Progress", () => {
 it("a leader keeps to a follower's window, and sends the rest when it opens", () => {
   const group = new Group(3)
   group.elect(1)
-  const limit = (windowBytes: number) => {
+  const setWindow = (windowBytes: number) => {
     group.node(1).limitReplication(3, { windowBytes, allowsSnapshot: true })
-    group.tick(1, 1)
-    return group.held.flatMap(({ entries }) => entries).length
+    group.tick(1)
   }
-  group.slow.add(3)
-  limit(250)
-  for (let count = 0; count < 10; count++) group.node(1).propose(new Uint8Array(100))
-  expect(limit(0)).toBe(3)
+  const [entryCount, entryBytes, windowBytes] = [10, 100, 250]
+  // The entry that fills the window may exceed it.
+  const sentCount = Math.ceil(windowBytes / entryBytes)
 
+  group.slow.add(3)
+  setWindow(windowBytes)
+  for (let count = 0; count < entryCount; count++) group.node(1).propose(new Uint8Array(entryBytes))
+  setWindow(0)
+  expect(group.held.flatMap(({ entries }) => entries)).toHaveLength(sentCount)
+
+  // A closed window stays closed when the follower acknowledges those entries.
   group.slow.clear()
   for (const message of group.held.splice(0)) group.node(3).step(message)
-  limit(0)
-  expect(group.node(1).lastIndex - group.node(3).lastIndex).toBe(7)
-  limit(1)
+  setWindow(0)
+  expect(group.node(1).lastIndex - group.node(3).lastIndex).toBe(entryCount - sentCount)
+
+  setWindow(1)
   expect(group.log(3)).toEqual(group.log(1))
-  expect(() => limit(-1)).toThrow('limits.windowBytes')
+  expect(() => setWindow(-1)).toThrow('limits.windowBytes')
 })

@@ -7,6 +7,7 @@ import {
   type RaftOptions,
   SyncNode,
 } from '@stratakv/raft'
+import { newMessage } from '../src/message.ts'
 
 const noBytes = new Uint8Array(0)
 const noConfChanges: ConfChangeCodec = {
@@ -17,16 +18,28 @@ const noConfChanges: ConfChangeCodec = {
 export const electionTicks = 10
 export const text = (word: string) => new TextEncoder().encode(word)
 
+/** A message whose other fields are empty. In an append or a vote, `index` and `logTerm` name the sender's preceding entry. */
+export function messageOf(
+  type: Message['type'],
+  fields: Pick<Message, 'from' | 'to' | 'term'> & Partial<Message>,
+): Message {
+  return newMessage(type, fields.to, fields.from, fields.term, fields)
+}
+
 interface Member {
   readonly node: SyncNode
   readonly storage: MemoryRaftStorage
   readonly applied: string[]
 }
 
-/** Nodes 1 to `size`, by default as in the Raft paper, and their network. Everything that a node writes is durable immediately. */
+/**
+ * Nodes 1 to `size`, by default as in the Raft paper, and their network. Each starts with entry 1 of term 1. Everything
+ * that a node writes is durable immediately.
+ */
 export class Group {
   readonly members = new Map<number, Member>()
   readonly sent: Message[] = []
+  /** Messages from and to these nodes are lost. */
   readonly isolated = new Set<number>()
   /** Messages to these nodes wait in `held` until the test delivers them. */
   readonly slow = new Set<number>()
@@ -92,13 +105,15 @@ export class Group {
     }
   }
 
-  tick(id: number, count: number): void {
-    for (let tick = 0; tick < count; tick++) {
+  /** Ticks only this node, and delivers all messages after each tick. */
+  tick(id: number, { times = 1 } = {}): void {
+    for (let tick = 0; tick < times; tick++) {
       this.node(id).tick()
       this.run()
     }
   }
 
+  /** Makes the node campaign, and delivers all messages. It need not win. */
   elect(id: number): void {
     this.node(id).campaign()
     this.run()

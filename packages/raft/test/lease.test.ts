@@ -1,49 +1,55 @@
 import { emptyBytes, InvalidArgumentError, seededRandom } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { Lease, MemoryRaftStorage, SyncNode, VoteHold } from '../src/index.ts'
-import { newMessage } from '../src/message.ts'
+import { messageOf } from './group.ts'
 import { jsonConfChanges } from './json-conf-changes.ts'
 
 const term = 5
+const durationMs = 1000
 const epochMs = 1_700_000_000_000
 /** Both clocks, when they agree. */
 const at = (ms: number) => ({ at: ms, unixMs: epochMs + ms })
 
 function leaseFrom(ms: number): Lease {
-  const lease = new Lease(1000)
+  const lease = new Lease(durationMs)
   lease.renew(term, at(ms))
   return lease
 }
 
 describe('a lease', () => {
   it('lasts for its duration, in its term only', () => {
-    expect(leaseFrom(0).isValid(term, at(999))).toBe(true)
-    expect(leaseFrom(0).isValid(term, at(1000))).toBe(false)
+    expect(leaseFrom(0).isValid(term, at(durationMs - 1))).toBe(true)
+    expect(leaseFrom(0).isValid(term, at(durationMs))).toBe(false)
     expect(leaseFrom(0).isValid(term + 1, at(1))).toBe(false)
   })
 
   it('ends if the monotonic clock has stopped, or the wall clock has stepped back', () => {
-    expect(leaseFrom(0).isValid(term, { at: 1, unixMs: epochMs + 1000 })).toBe(false)
-    expect(leaseFrom(0).isValid(term, { at: 1000, unixMs: epochMs - 5000 })).toBe(false)
+    expect(leaseFrom(0).isValid(term, { at: 1, unixMs: epochMs + durationMs })).toBe(false)
+    expect(leaseFrom(0).isValid(term, { at: durationMs, unixMs: epochMs - 5000 })).toBe(false)
   })
 
   it('is shortened by the strictest voter that has responded since its start', () => {
     const lease = leaseFrom(0)
-    lease.limit(100, 10)
-    lease.limit(500, 20)
-    expect(lease.isValid(term, at(99))).toBe(true)
-    expect(lease.isValid(term, at(100))).toBe(false)
+    const strict = { holdMs: 100, respondedAt: 10 }
+    const lenient = { holdMs: 500, respondedAt: 20 }
+    for (const { holdMs, respondedAt } of [strict, lenient]) lease.limit(holdMs, respondedAt)
+    expect(lease.isValid(term, at(strict.holdMs - 1))).toBe(true)
+    expect(lease.isValid(term, at(strict.holdMs))).toBe(false)
 
-    lease.renew(term, at(15))
-    expect(lease.isValid(term, at(514))).toBe(true)
-    expect(lease.isValid(term, at(515))).toBe(false)
+    // A lease that starts between the two responses is limited only by the later one.
+    const renewedAt = 15
+    lease.renew(term, at(renewedAt))
+    expect(lease.isValid(term, at(renewedAt + lenient.holdMs - 1))).toBe(true)
+    expect(lease.isValid(term, at(renewedAt + lenient.holdMs))).toBe(false)
   })
 
   it('has its whole duration again when it starts after the last such response', () => {
     const lease = leaseFrom(0)
-    lease.limit(0, 10)
-    lease.renew(term, at(11))
-    expect(lease.isValid(term, at(1010))).toBe(true)
+    const [holdMs, respondedAt] = [0, 10]
+    lease.limit(holdMs, respondedAt)
+    const renewedAt = respondedAt + 1
+    lease.renew(term, at(renewedAt))
+    expect(lease.isValid(term, at(renewedAt + durationMs - 1))).toBe(true)
   })
 
   it('cannot be renewed in a term in which it was revoked', () => {
@@ -100,7 +106,7 @@ describe('during its hold, a node', () => {
   it('ignores a vote request even if it is the only voter, because its log may add others', () => {
     const node = heldNode([1])
     const termBefore = node.term
-    node.step(newMessage('vote', 1, 2, termBefore + 1, { index: 5, logTerm: 1 }))
+    node.step(messageOf('vote', { from: 2, to: 1, term: termBefore + 1, index: 5, logTerm: 1 }))
     expect(node.term).toBe(termBefore)
   })
 })

@@ -9,8 +9,7 @@ import {
   type Ready,
   SyncNode,
 } from '../src/index.ts'
-import { newMessage } from '../src/message.ts'
-import { Group, text } from './group.ts'
+import { Group, messageOf, text } from './group.ts'
 import { changeData, jsonConfChanges } from './json-conf-changes.ts'
 
 const confState = { voters: [1, 2, 3], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
@@ -24,8 +23,15 @@ const entry = (index: number, fields: Partial<Entry> = {}): Entry => ({
   context: emptyBytes,
   ...fields,
 })
-const append = (...entries: Entry[]) => newMessage('append', 1, 2, 2, { index: 1, logTerm: 1, commit: 2, entries })
-const snapshot = newMessage('snapshot', 1, 2, 2, { snapshot: { index: 9, term: 2, confState, data: text('state') } })
+/** Messages from node 2, the leader of term 2, to node 1. */
+const append = (...entries: Entry[]) =>
+  messageOf('append', { from: 2, to: 1, term: 2, index: 1, logTerm: 1, commit: 2, entries })
+const snapshot = messageOf('snapshot', {
+  from: 2,
+  to: 1,
+  term: 2,
+  snapshot: { index: 9, term: 2, confState, data: text('state') },
+})
 
 function newDeps() {
   const storage = new MemoryRaftStorage({ index: 1, term: 1, confState, data: emptyBytes })
@@ -74,7 +80,7 @@ it.each<[string, unknown]>([
 it('an acknowledgment of entries that the leader does not have is rejected', () => {
   const group = new Group(3)
   group.elect(1)
-  const response = newMessage('append-response', 1, 2, group.node(1).term, { index: 100 })
+  const response = messageOf('append-response', { from: 2, to: 1, term: group.node(1).term, index: 100 })
   expect(() => group.node(1).step(response)).toThrow(withCode('RAFT_INVALID_MESSAGE'))
 })
 
@@ -83,7 +89,16 @@ it('a follower that rejects what it has acknowledged is not probed again at once
   group.elect(1)
   const node = group.node(1)
   node.reportUnreachable(2)
-  node.step(newMessage('append-response', 1, 2, node.term, { index: node.lastIndex, reject: true, rejectHint: 1 }))
+  node.step(
+    messageOf('append-response', {
+      from: 2,
+      to: 1,
+      term: node.term,
+      index: node.lastIndex,
+      reject: true,
+      rejectHint: 1,
+    }),
+  )
   expect(node.ready().messages).toEqual([])
 })
 
@@ -122,7 +137,7 @@ it('by default an isolated node keeps its term, and an isolated leader steps dow
   group.elect(1)
   const { term } = group.node(1)
   group.isolated.add(1)
-  group.tick(1, 100)
+  group.tick(1, { times: 10 * options.electionTicks })
   expect(group.node(1)).toMatchObject({ role: 'pre-candidate', term })
 })
 
@@ -147,12 +162,14 @@ describe('MemoryRaftStorage', () => {
     // With a copy of the log in either call, this would not end.
     const { storage } = newDeps()
     const first = entry(2)
+    const count = 1_000_000
     let readCount = 0
-    for (let index = 2; index < 1_000_002; index++) {
+    for (let index = first.index; index < first.index + count; index++) {
       storage.append([{ ...first, index }])
-      readCount += storage.entries(2, index + 1, 0).length
+      // A limit of 0 bytes returns one entry.
+      readCount += storage.entries(first.index, index + 1, 0).length
     }
-    expect(readCount).toBe(1_000_000)
+    expect(readCount).toBe(count)
   })
 
   it('does not offer a snapshot that ends before the compacted entries do', () => {

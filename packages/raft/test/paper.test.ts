@@ -2,13 +2,13 @@
 // Consensus Algorithm", extended version, 2014). Section numbers refer to the dissertation (Ongaro, 2014) where it goes further.
 import type { Entry, Message } from '@stratakv/raft'
 import { describe, expect, it } from 'vitest'
-import { newMessage } from '../src/message.ts'
-import { electionTicks, Group, text } from './group.ts'
+import { electionTicks, Group, messageOf, text } from './group.ts'
 
 const noBytes = new Uint8Array(0)
-const entry = (index: number, term: number, word: string): Entry => {
+const entry = (word: string, { index, term }: { index: number; term: number }): Entry => {
   return { type: 'normal', index, term, data: text(word), context: noBytes }
 }
+/** The data of the entries in a node's log, without the empty ones. */
 const words = (group: Group, id: number) =>
   group
     .log(id)
@@ -24,10 +24,11 @@ function responsesTo(group: Group, message: Message): Message[] {
   return group.sent.splice(0)
 }
 
-/** A group whose node 1 has the entries `first` after the common entry 1. It got them from node 2, the leader. */
-function follower(term: number, ...first: readonly Entry[]): Group {
+/** A group whose node 1 has got these uncommitted entries, from index 2 on, from node 2, the leader of `term`. */
+function followerWith(data: readonly string[], { term }: { term: number }): Group {
   const group = new Group(3)
-  responsesTo(group, newMessage('append', 1, 2, term, { index: 1, logTerm: 1, entries: first, commit: 1 }))
+  const entries = data.map((word, at) => entry(word, { index: 2 + at, term }))
+  responsesTo(group, messageOf('append', { from: 2, to: 1, term, index: 1, logTerm: 1, entries, commit: 1 }))
   return group
 }
 
@@ -37,7 +38,7 @@ describe('all servers', () => {
     group.elect(1)
     for (const word of ['a', 'b', 'c']) group.node(1).propose(text(word))
     group.run()
-    group.tick(1, 3)
+    group.tick(1, { times: 3 })
     for (const { applied } of group.members.values()) expect(applied).toEqual(['a', 'b', 'c'])
   })
 
@@ -46,18 +47,22 @@ describe('all servers', () => {
       const group = new Group(3)
       group.elect(1)
       const { term } = group.node(1)
-      responsesTo(group, newMessage(type, 1, 3, term + 4, { index: 1, logTerm: 1 }))
+      responsesTo(group, messageOf(type, { from: 3, to: 1, term: term + 4, index: 1, logTerm: 1 }))
       expect(group.node(1).role).toBe('follower')
       expect(group.node(1).term).toBe(term + 4)
     }
   })
 
   it('ignore requests with a lower term', () => {
-    const group = follower(5, entry(2, 5, 'a'))
+    const group = followerWith(['a'], { term: 5 })
     for (const type of ['append', 'heartbeat', 'vote'] as const) {
-      const entries = type === 'append' ? [entry(2, 4, 'old')] : []
-      const responses = responsesTo(group, newMessage(type, 1, 3, 4, { index: 1, logTerm: 1, entries, commit: 2 }))
-      expect(responses.filter(({ reject, term }) => !reject && term <= 4)).toEqual([])
+      const entries = type === 'append' ? [entry('old', { index: 2, term: 4 })] : []
+      const responses = responsesTo(
+        group,
+        messageOf(type, { from: 3, to: 1, term: 4, index: 1, logTerm: 1, entries, commit: 2 }),
+      )
+      const accepted = responses.filter(({ reject, term }) => !reject && term <= 4)
+      expect(accepted, type).toEqual([])
     }
     expect(words(group, 1)).toEqual(['a'])
     expect(group.node(1).leader).toBe(2)
@@ -66,13 +71,15 @@ describe('all servers', () => {
 
 describe('a follower', () => {
   it('rejects entries whose predecessor it does not have', () => {
-    const group = follower(2, entry(2, 2, 'a'))
-    for (const place of [
-      { index: 3, logTerm: 2 },
-      { index: 2, logTerm: 3 },
-    ]) {
-      const entries = [entry(place.index + 1, 3, 'b')]
-      const [response] = responsesTo(group, newMessage('append', 1, 2, 3, { ...place, entries, commit: 4 }))
+    const group = followerWith(['a'], { term: 2 })
+    const beyondItsLog = { index: 3, logTerm: 2 }
+    const ofAnotherTerm = { index: 2, logTerm: 3 }
+    for (const place of [beyondItsLog, ofAnotherTerm]) {
+      const entries = [entry('b', { index: place.index + 1, term: 3 })]
+      const [response] = responsesTo(
+        group,
+        messageOf('append', { from: 2, to: 1, term: 3, ...place, entries, commit: 4 }),
+      )
       expect(response).toMatchObject({ type: 'append-response', reject: true })
     }
     expect(words(group, 1)).toEqual(['a'])
@@ -80,58 +87,81 @@ describe('a follower', () => {
   })
 
   it('drops an entry that conflicts with a new one, and all that follow it', () => {
-    const group = follower(2, entry(2, 2, 'a'), entry(3, 2, 'b'), entry(4, 2, 'c'))
-    responsesTo(group, newMessage('append', 1, 3, 3, { index: 2, logTerm: 2, entries: [entry(3, 3, 'x')], commit: 1 }))
+    const group = followerWith(['a', 'b', 'c'], { term: 2 })
+    responsesTo(
+      group,
+      messageOf('append', {
+        from: 3,
+        to: 1,
+        term: 3,
+        index: 2,
+        logTerm: 2,
+        entries: [entry('x', { index: 3, term: 3 })],
+        commit: 1,
+      }),
+    )
     expect(words(group, 1)).toEqual(['a', 'x'])
   })
 
   it('does not truncate its log on a duplicate append, which may be stale', () => {
-    const group = follower(2, entry(2, 2, 'a'), entry(3, 2, 'b'), entry(4, 2, 'c'))
+    const group = followerWith(['a', 'b', 'c'], { term: 2 })
     const [response] = responsesTo(
       group,
-      newMessage('append', 1, 2, 2, { index: 1, logTerm: 1, entries: [entry(2, 2, 'a')], commit: 1 }),
+      messageOf('append', {
+        from: 2,
+        to: 1,
+        term: 2,
+        index: 1,
+        logTerm: 1,
+        entries: [entry('a', { index: 2, term: 2 })],
+        commit: 1,
+      }),
     )
     expect(response).toMatchObject({ reject: false, index: 2 })
     expect(words(group, 1)).toEqual(['a', 'b', 'c'])
   })
 
   it("commits no further than the leader's commit index and the last matching entry", () => {
-    const group = follower(2, entry(2, 2, 'a'), entry(3, 2, 'b'), entry(4, 2, 'c'))
-    const append = (entries: readonly Entry[], commit: number) =>
-      responsesTo(group, newMessage('append', 1, 2, 2, { index: 1, logTerm: 1, entries, commit }))
-    append([entry(2, 2, 'a'), entry(3, 2, 'b')], 9)
-    expect(group.node(1).status.committed).toBe(3)
-    append([entry(2, 2, 'a'), entry(3, 2, 'b'), entry(4, 2, 'c')], 2)
-    expect(group.node(1).status.committed).toBe(3)
+    const group = followerWith(['a', 'b', 'c'], { term: 2 })
+    const [a, b, c] = group.log(1) as [Entry, Entry, Entry]
+    const append = (entries: readonly Entry[], { commit }: { commit: number }) =>
+      responsesTo(group, messageOf('append', { from: 2, to: 1, term: 2, index: 1, logTerm: 1, entries, commit }))
+
+    append([a, b], { commit: 9 })
+    expect(group.node(1).status.committed, 'the append says nothing about c').toBe(b.index)
+    append([a, b, c], { commit: a.index })
+    expect(group.node(1).status.committed, 'neither forward to c, nor back to a').toBe(b.index)
   })
 
   it("campaigns after a timeout unless a leader's message or its own vote resets it", () => {
     const group = new Group(3)
     group.isolated.add(2).add(3)
-    group.node(1).electionTimeout = electionTicks
-    group.tick(1, electionTicks - 1)
-    group.node(1).step(newMessage('heartbeat', 1, 2, 2))
-    group.node(1).electionTimeout = electionTicks
-    group.tick(1, electionTicks - 1)
-    group.node(1).step(newMessage('vote', 1, 3, 3, { index: 1, logTerm: 1 }))
-    group.node(1).electionTimeout = electionTicks
-    group.tick(1, electionTicks - 1)
+    const waitAlmostTimeout = () => {
+      // A reset draws a new random timeout, so it is fixed again each time.
+      group.node(1).electionTimeout = electionTicks
+      group.tick(1, { times: electionTicks - 1 })
+    }
+
+    waitAlmostTimeout()
+    group.node(1).step(messageOf('heartbeat', { from: 2, to: 1, term: 2 }))
+    waitAlmostTimeout()
+    group.node(1).step(messageOf('vote', { from: 3, to: 1, term: 3, index: 1, logTerm: 1 }))
+    waitAlmostTimeout()
     expect(group.node(1).role).toBe('follower')
-    group.tick(1, 1)
+
+    group.tick(1)
     expect(group.node(1).role).toBe('candidate')
   })
 
   it('grants at most one vote per term, even across a restart', () => {
     const group = new Group(3)
-    responsesTo(group, newMessage('vote', 1, 2, 4, { index: 1, logTerm: 1 }))
+    const requestVote = (from: number) =>
+      responsesTo(group, messageOf('vote', { from, to: 1, term: 4, index: 1, logTerm: 1 }))
+    expect(requestVote(2)).toMatchObject([{ to: 2, reject: false }])
+
     group.restart(1)
-    const responses = [3, 2].flatMap((from) =>
-      responsesTo(group, newMessage('vote', 1, from, 4, { index: 1, logTerm: 1 })),
-    )
-    expect(responses.map(({ to, reject }) => [to, reject])).toEqual([
-      [3, true],
-      [2, false],
-    ])
+    expect(requestVote(3)).toMatchObject([{ to: 3, reject: true }])
+    expect(requestVote(2)).toMatchObject([{ to: 2, reject: false }])
   })
 })
 
@@ -149,13 +179,15 @@ describe('a candidate', () => {
   })
 
   it('becomes leader with the votes of a majority, and not with fewer', () => {
+    // With its own vote, two more make three of five.
     for (const granted of [1, 2]) {
       const group = new Group(5)
       for (const id of [2, 3, 4, 5]) group.isolated.add(id)
       group.node(1).campaign()
       group.run()
       const { term } = group.node(1)
-      for (let from = 2; from < 2 + granted; from++) group.node(1).step(newMessage('vote-response', 1, from, term))
+      for (let from = 2; from < 2 + granted; from++)
+        group.node(1).step(messageOf('vote-response', { from, to: 1, term }))
       expect(group.node(1).role).toBe(granted === 2 ? 'leader' : 'candidate')
     }
   })
@@ -166,7 +198,7 @@ describe('a candidate', () => {
     group.node(1).campaign()
     group.run()
     const { term } = group.node(1)
-    responsesTo(group, newMessage('append', 1, 3, term, { index: 1, logTerm: 1 }))
+    responsesTo(group, messageOf('append', { from: 3, to: 1, term, index: 1, logTerm: 1 }))
     expect(group.node(1)).toMatchObject({ role: 'follower', leader: 3, term })
   })
 
@@ -180,7 +212,7 @@ describe('a candidate', () => {
       const { term } = group.node(1)
       let ticks = 0
       while (group.node(1).term === term) {
-        group.tick(1, 1)
+        group.tick(1)
         ticks++
       }
       waited.push(ticks)
@@ -205,7 +237,7 @@ describe('a leader', () => {
     const group = new Group(3)
     group.elect(1)
     group.sent.length = 0
-    group.tick(1, 1)
+    group.tick(1)
     expect(group.sent.filter(({ type }) => type === 'heartbeat').map(({ to }) => to)).toEqual([2, 3])
   })
 
@@ -216,9 +248,12 @@ describe('a leader', () => {
     group.run()
     const before = group.log(1)
     const { term, lastIndex } = group.node(1)
-    responsesTo(group, newMessage('append-response', 1, 2, term, { index: lastIndex, reject: true, rejectHint: 1 }))
+    responsesTo(
+      group,
+      messageOf('append-response', { from: 2, to: 1, term, index: lastIndex, reject: true, rejectHint: 1 }),
+    )
     group.isolated.clear()
-    group.tick(1, 3)
+    group.tick(1, { times: 3 })
     expect(group.log(1)).toEqual(before)
   })
 
@@ -229,7 +264,10 @@ describe('a leader', () => {
     for (const word of ['a', 'b', 'c', 'd']) group.node(1).propose(text(word))
     group.run()
     group.isolated.clear()
-    group.tick(1, 4)
+    group.tick(1, { times: 4 })
+
+    const rejections = group.sent.filter(({ type, from, reject }) => type === 'append-response' && from === 3 && reject)
+    expect(rejections).not.toEqual([])
     expect(words(group, 3)).toEqual(['a', 'b', 'c', 'd'])
   })
 
@@ -240,10 +278,10 @@ describe('a leader', () => {
     group.node(1).propose(text('a'))
     group.run()
     const { lastIndex } = group.node(1)
-    expect(group.node(1).status.committed).toBe(lastIndex - 1)
+    expect(group.node(1).status.committed, 'with the entry on two of five').toBe(lastIndex - 1)
     group.isolated.delete(3)
-    group.tick(1, 2)
-    expect(group.node(1).status.committed).toBe(lastIndex)
+    group.tick(1, { times: 2 })
+    expect(group.node(1).status.committed, 'with the entry on three of five').toBe(lastIndex)
     expect(group.members.get(2)!.applied).toEqual(['a'])
   })
 
@@ -253,7 +291,7 @@ describe('a leader', () => {
     group.isolated.add(2)
     group.node(1).transferLeader(2)
     expect(() => group.node(1).propose(text('x'))).toThrow(expect.objectContaining({ code: 'RAFT_PROPOSAL_DROPPED' }))
-    group.tick(1, electionTicks)
+    group.tick(1, { times: electionTicks })
     group.node(1).propose(text('y'))
     group.run()
     expect(group.node(1).role).toBe('leader')

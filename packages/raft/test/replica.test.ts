@@ -23,6 +23,7 @@ import {
 import { text } from './group.ts'
 
 const voters = [1, 2, 3]
+const nextId = (id: number) => (id % voters.length) + 1
 
 /** A list of the applied commands. Each result is the command's position. */
 class History implements StateMachine<number> {
@@ -52,6 +53,7 @@ class Cluster {
   readonly machines: History[] = []
   readonly errors: unknown[] = []
   readonly warnings: Error[] = []
+  /** The id of the replica that is cut off. Any other number isolates none. */
   isolated = 0
   readonly #random: Random
 
@@ -73,6 +75,7 @@ class Cluster {
     })
     const send = (to: number, message: Uint8Array) => {
       if (this.isolated === id || this.isolated === to) throw new Error('unreachable')
+      // One message in twenty is lost, and one is duplicated with a long delay.
       for (let copies = [0, 2][randomBelow(random, 20)] ?? 1; copies > 0; copies--)
         clock.after(randomBelow(random, copies === 2 ? 3000 : 20), () => this.members.get(to)?.replica.receive(message))
     }
@@ -110,6 +113,7 @@ it('commands and reads are linearizable under power failures and partitions', { 
     const positions = new Map<string, number>()
     const rejected: string[] = []
     const reads: { minLength: number; seen: string[] }[] = []
+    // The length of the history that clients have seen. A read that starts later must return at least as much.
     let knownLength = 0
 
     for (let step = 0; step < 1000; step++) {
@@ -140,18 +144,25 @@ it('commands and reads are linearizable under power failures and partitions', { 
     cluster.isolated = 0
     await cluster.clock.advance(10_000)
     const [final, ...others] = await cluster.clock.settle(Promise.all(voters.map((id) => cluster.read(id))), 5000)
-    expect([cluster.errors, others]).toEqual([[], [final, final]])
+    expect(cluster.errors).toEqual([])
+    expect(others, 'the histories of the other replicas').toEqual([final, final])
     expect(cluster.warnings).not.toContainEqual(expect.objectContaining({ code: 'RAFT_DIVERGED' }))
-    expect(new Set(final).size).toBe(final!.length)
-    expect([...positions].filter(([command, position]) => final![position] !== command)).toEqual([])
-    expect(rejected.filter((command) => final!.includes(command))).toEqual([])
-    expect(
-      reads.filter(({ minLength, seen }) => seen.length < minLength || seen.some((each, at) => each !== final![at])),
-    ).toEqual([])
-    expect(Math.min(positions.size, reads.length)).toBeGreaterThan(50)
+    expect(new Set(final).size, 'no command is applied twice').toBe(final!.length)
+
+    const misplaced = [...positions].filter(([command, position]) => final![position] !== command)
+    expect(misplaced, 'acknowledged commands that are not at their position').toEqual([])
+    const appliedAnyway = rejected.filter((command) => final!.includes(command))
+    expect(appliedAnyway, 'rejected commands that were applied').toEqual([])
+    const stale = reads.filter(({ minLength, seen }) => seen.length < minLength)
+    expect(stale, 'stale reads').toEqual([])
+    const divergent = reads.filter(({ seen }) => seen.some((each, at) => each !== final![at]))
+    expect(divergent, 'reads that are not a prefix of the history').toEqual([])
+
+    expect(positions.size, 'acknowledged commands').toBeGreaterThan(50)
+    expect(reads.length, 'successful reads').toBeGreaterThan(50)
     installedCount += cluster.machines.filter(({ restoreCount }) => restoreCount > 1).length
   })
-  expect(installedCount).toBeGreaterThan(0)
+  expect(installedCount, 'replicas that have installed a snapshot from a leader').toBeGreaterThan(0)
 })
 
 it('a follower that has lost its directory stops', async () => {
@@ -160,9 +171,11 @@ it('a follower that has lost its directory stops', async () => {
   for (const id of voters) await cluster.start(id)
   await cluster.clock.advance(5000)
 
-  await cluster.start((cluster.members.get(1)!.replica.leader! % 3) + 1, createMemoryDisk({ random }))
+  const followerId = nextId(cluster.members.get(1)!.replica.leader!)
+  await cluster.start(followerId, createMemoryDisk({ random }))
   await cluster.clock.advance(1000)
   expect(cluster.errors).toMatchObject([{ code: 'RAFT_LOG_REGRESSED' }])
+  await expect(cluster.read(followerId)).rejects.toThrow(ClosedError)
 })
 
 async function runningCluster(seed = 1) {
@@ -170,7 +183,7 @@ async function runningCluster(seed = 1) {
   for (const id of voters) await cluster.start(id)
   await cluster.clock.advance(5000)
   const leaderId = cluster.members.get(1)!.replica.leader!
-  return { cluster, leader: cluster.members.get(leaderId)!.replica, followerId: (leaderId % 3) + 1 }
+  return { cluster, leader: cluster.members.get(leaderId)!.replica, followerId: nextId(leaderId) }
 }
 
 it.each([
@@ -183,6 +196,7 @@ it.each([
     5000,
   )
   tamper(cluster.members.get(followerId)!.machine)
+  // Enough commands for a snapshot, at which the states are compared.
   for (const command of 'bcde') await cluster.clock.settle(leader.propose(text(command)), 5000)
   await cluster.clock.settle(cluster.read(followerId), 5000)
   expect(cluster.warnings).toMatchObject([{ code: 'RAFT_DIVERGED' }])
@@ -191,11 +205,15 @@ it.each([
 it('a replica that has lost its directory does not elect one that lacks an acknowledged command', async () => {
   const { cluster, leader, followerId } = await runningCluster()
   const leaderId = leader.leader!
+  const thirdId = nextId(followerId)
+  // Only the leader and the third replica get the command. Then the leader stops, and the third loses its directory.
   cluster.isolated = followerId
   await cluster.clock.settle(leader.propose(text('a')), 5000)
   await leader.close()
   await cluster.clock.advance(5000)
-  await cluster.start((followerId % 3) + 1, createMemoryDisk({ random: seededRandom(1) }))
+  await cluster.start(thirdId, createMemoryDisk({ random: seededRandom(1) }))
+
+  // The two that run are a majority, but neither has the command.
   cluster.isolated = 0
   await expect(cluster.clock.settle(cluster.read(followerId), 6000)).rejects.toHaveProperty('code', 'RAFT_TIMEOUT')
   expect(cluster.warnings).toMatchObject([{ code: 'RAFT_LOG_REGRESSED' }])
@@ -219,10 +237,13 @@ it('the leader warns of an unreachable follower, and of no other', async () => {
   expect(cluster.warnings).toEqual([])
   cluster.isolated = followerId
   await cluster.clock.advance(15_000)
+  expect(cluster.warnings).not.toEqual([])
   expect(cluster.warnings[0]).toMatchObject({
     message: expect.stringContaining(`replica ${followerId} `),
     cause: { message: 'unreachable' },
   })
+  const aboutThird = cluster.warnings.filter(({ message }) => message.includes(`replica ${nextId(followerId)} `))
+  expect(aboutThird).toEqual([])
 })
 
 describe('a mistake', () => {
@@ -272,12 +293,11 @@ describe('a mistake', () => {
     replica.receive(message)
 
     const invalid = expect.objectContaining({ code: 'RAFT_INVALID_MESSAGE' })
-    for (const wrong of [
-      sent.get(3)!,
-      message.subarray(0, -2),
-      concatBytes(message, message),
-      text(Buffer.from(message).toString()),
-    ])
+    const forAnotherReplica = sent.get(3)!
+    const truncated = message.subarray(0, -2)
+    const twoInOne = concatBytes(message, message)
+    const decodedAsText = text(Buffer.from(message).toString())
+    for (const wrong of [forAnotherReplica, truncated, twoInOne, decodedAsText])
       expect(() => replica.receive(wrong)).toThrow(invalid)
     const { replica: ofOtherVoters } = await start({}, { id: 2, voters: [1, 2] })
     expect(() => ofOtherVoters.receive(message)).toThrow(invalid)
@@ -290,6 +310,7 @@ describe('a mistake', () => {
   })
 
   it('in apply stops the replica', async () => {
+    // `apply` must not return a promise.
     const { replica, clock, errors } = await start({ machine: Object.assign(new History(), { apply: async () => {} }) })
     await expect(replica.propose(text('a'))).rejects.toHaveProperty('code', 'RAFT_OUTCOME_UNKNOWN')
     await expect(replica.read(() => {})).rejects.toThrow(ClosedError)

@@ -1,12 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { newMessage } from '../src/message.ts'
-import { electionTicks, Group, text } from './group.ts'
+import { electionTicks, Group, messageOf, text } from './group.ts'
 
 describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
   it('allow a node one vote per term, which it repeats for the same candidate', () => {
     const group = new Group(5)
     const voter = group.node(1)
-    const voteRequest = (from: number) => newMessage('vote', 1, from, 5, { index: 1, logTerm: 1 })
+    const voteRequest = (from: number) => messageOf('vote', { from, to: 1, term: 5, index: 1, logTerm: 1 })
     voter.step(voteRequest(2))
     voter.step(voteRequest(3))
     voter.step(voteRequest(2))
@@ -34,20 +33,20 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
     group.elect(1)
     const { term } = group.node(1)
     group.isolated.add(3)
-    group.tick(3, 5 * electionTicks)
+    group.tick(3, { times: 5 * electionTicks })
     expect(group.node(3).term).toBe(term)
     group.isolated.clear()
-    group.tick(1, 2)
+    group.tick(1, { times: 2 })
     expect(group.node(1).role).toBe('leader')
     expect(group.node(3).leader).toBe(1)
   })
 
   it.each([
-    [false, ['candidate', 'candidate']],
-    [true, ['follower', 'leader']],
+    { avoidSplitVotes: false, roles: ['candidate', 'candidate'] },
+    { avoidSplitVotes: true, roles: ['follower', 'leader'] },
   ])(
-    'have a winner when two of three nodes campaign simultaneously: %s, with avoidSplitVotes',
-    (avoidSplitVotes, roles) => {
+    'end with the roles $roles when two of three nodes campaign simultaneously, with avoidSplitVotes $avoidSplitVotes',
+    ({ avoidSplitVotes, roles }) => {
       const group = new Group(3, { preVote: true, avoidSplitVotes })
       group.isolated.add(3)
       for (const id of [1, 2]) {
@@ -68,12 +67,13 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
     const group = new Group(3, { preVote: true, avoidSplitVotes: true })
     group.isolated.add(3)
     group.slow.add(1)
+    // Node 2 would campaign after two ticks, but granting a pre-vote makes it wait for two election timeouts.
     group.node(2).electionTimeout = 2
     group.elect(1)
-    group.tick(2, 2 * electionTicks - 1)
+    group.tick(2, { times: 2 * electionTicks - 1 })
     expect(group.node(2).role).toBe('follower')
     // Node 1 does not respond, so node 2 does not wait for longer.
-    group.tick(2, 1)
+    group.tick(2)
     expect(group.node(2).role).toBe('pre-candidate')
   })
 
@@ -81,10 +81,11 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
     const group = new Group(3, { preVote: true, checkQuorum: true, avoidSplitVotes: true })
     group.elect(3)
     group.isolated.add(3)
-    group.tick(2, 2 * electionTicks)
+    // Node 1 has not ticked, so it still trusts the leader and grants no pre-vote.
+    group.tick(2, { times: 2 * electionTicks })
     expect(group.node(2).role).toBe('pre-candidate')
-    group.tick(1, electionTicks)
-    group.tick(2, 1)
+    group.tick(1, { times: electionTicks })
+    group.tick(2)
     expect(group.node(2).role).toBe('leader')
   })
 
@@ -92,7 +93,7 @@ describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {
     const group = new Group(3, { checkQuorum: true })
     group.elect(1)
     group.isolated.add(1)
-    group.tick(1, 2 * electionTicks)
+    group.tick(1, { times: 2 * electionTicks })
     expect(group.node(1).role).toBe('follower')
   })
 })
@@ -108,7 +109,7 @@ describe('replication (Raft paper, sections 5.3 and 5.4.2)', () => {
     group.node(2).propose(text('z'))
     group.run()
     group.isolated.clear()
-    group.tick(2, 3)
+    group.tick(2, { times: 3 })
     expect(group.log(1)).toEqual(group.log(2))
     expect(group.members.get(1)!.applied).toEqual(['z'])
   })
@@ -123,16 +124,17 @@ describe('replication (Raft paper, sections 5.3 and 5.4.2)', () => {
     const { committed, lastIndex: old } = leader.status
     expect(committed).toBe(old - 1)
     // Node 1 is deposed and elected again. The test injects the responses of the other nodes.
-    leader.step(newMessage('heartbeat', 1, 3, 9))
+    leader.step(messageOf('heartbeat', { from: 3, to: 1, term: 9 }))
     group.elect(1)
     const { term } = leader
-    leader.step(newMessage('vote-response', 1, 2, term))
+    leader.step(messageOf('vote-response', { from: 2, to: 1, term }))
     group.run()
     expect(leader.role).toBe('leader')
-    for (const from of [2, 3]) leader.step(newMessage('append-response', 1, from, term, { index: old }))
+    for (const from of [2, 3]) leader.step(messageOf('append-response', { from, to: 1, term, index: old }))
     group.run()
-    expect(leader.status.committed).toBe(committed)
-    leader.step(newMessage('append-response', 1, 2, term, { index: old + 1 }))
+    expect(leader.status.committed, 'although all nodes have the old entry').toBe(committed)
+
+    leader.step(messageOf('append-response', { from: 2, to: 1, term, index: old + 1 }))
     group.run()
     expect(leader.status.committed).toBe(old + 1)
     expect(group.members.get(1)!.applied).toEqual(['old'])
@@ -149,13 +151,15 @@ describe('replication (Raft paper, sections 5.3 and 5.4.2)', () => {
     group.run()
     group.sent.length = 0
     group.isolated.clear()
-    group.tick(2, 3)
-    expect(group.sent.filter(({ type, reject }) => type === 'append-response' && reject).length).toBeLessThan(4)
+    group.tick(2, { times: 3 })
+    const rejections = group.sent.filter(({ type, reject }) => type === 'append-response' && reject)
+    expect(rejections.length, 'probes for 100 divergent entries').toBeLessThan(4)
     expect(group.log(1)).toEqual(group.log(2))
   })
 })
 
 describe('leader optimizations (Raft dissertation, section 10.2)', () => {
+  /** The number of entries in each append that was sent to the node. */
   const appendsTo = (group: Group, id: number) =>
     group.sent.filter(({ type, to }) => type === 'append' && to === id).map(({ entries }) => entries.length)
 
@@ -181,10 +185,14 @@ describe('leader optimizations (Raft dissertation, section 10.2)', () => {
       const responsesToA = group.held.splice(0)
       group.node(1).propose(text('b'))
       group.run()
+
+      // The commit of `a` causes an empty append, unless it is skipped.
       for (const response of responsesToA) group.node(1).step(response)
       expect(group.node(1).status.committed).toBe(group.node(1).lastIndex - 1)
       group.run()
       expect(appendsTo(group, 2)).toEqual(skipBroadcastCommit ? [1, 1] : [1, 1, 0])
+
+      // Both entries are committed. Without the broadcast, the followers learn that only from a heartbeat.
       group.slow.clear()
       for (const response of group.held) group.node(1).step(response)
       group.run()
@@ -193,6 +201,13 @@ describe('leader optimizations (Raft dissertation, section 10.2)', () => {
       group.node(1).ping()
       group.run()
       for (const id of [2, 3]) expect(group.members.get(id)!.applied).toEqual(['a', 'b'])
+
+      // The append of `d` carries the commit of `c`.
+      for (const word of ['c', 'd']) {
+        group.node(1).propose(text(word))
+        group.run()
+      }
+      expect(group.members.get(2)!.applied).toEqual(skipBroadcastCommit ? ['a', 'b', 'c'] : ['a', 'b', 'c', 'd'])
     }
   })
 
@@ -235,10 +250,19 @@ describe('reads (Raft dissertation, section 6.4)', () => {
       expect(leader.ready().readStates).toEqual([])
       leader.advance()
     }
+
+    // The next heartbeat repeats the read's context, and one response to it completes the majority.
     group.isolated.clear()
     group.node(1).tick()
     const { committed } = leader.status
-    leader.step(newMessage('heartbeat-response', 1, 2, leader.term, { context: contextOf(leader.ready().messages) }))
+    leader.step(
+      messageOf('heartbeat-response', {
+        from: 2,
+        to: 1,
+        term: leader.term,
+        context: contextOf(leader.ready().messages),
+      }),
+    )
     leader.advance()
     expect(leader.ready().readStates).toEqual([{ index: committed, context: text('r') }])
   })
@@ -250,7 +274,7 @@ const contextOf = (messages: readonly { readonly type: string; readonly context:
 describe('an invalid call', () => {
   it('is rejected with a specific error', () => {
     const group = new Group(3)
-    expect(() => group.node(1).step(newMessage('hup', 1, 2, 0))).toThrow(
+    expect(() => group.node(1).step(messageOf('hup', { from: 2, to: 1, term: 0 }))).toThrow(
       expect.objectContaining({ code: 'RAFT_LOCAL_MESSAGE' }),
     )
     expect(() => group.node(1).propose(text('x'))).toThrow(expect.objectContaining({ code: 'RAFT_PROPOSAL_DROPPED' }))

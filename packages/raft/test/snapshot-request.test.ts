@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest'
-import { newMessage } from '../src/message.ts'
-import { Group } from './group.ts'
+import { Group, messageOf } from './group.ts'
 
 it('a follower that requests a snapshot neither accepts nor acknowledges a snapshot that is behind its log', () => {
   const group = new Group(3, { needsSnapshot: true })
@@ -9,8 +8,9 @@ it('a follower that requests a snapshot neither accepts nor acknowledges a snaps
   storage.applySnapshot({ ...old, index: 5 })
   group.restart(2)
   const node = group.node(2)
-  node.step(newMessage('snapshot', 2, 1, 2, { snapshot: old }))
-  node.step(newMessage('append', 2, 1, 2, { index: 5, logTerm: 1 }))
+  node.step(messageOf('snapshot', { from: 1, to: 2, term: 2, snapshot: old }))
+  node.step(messageOf('append', { from: 1, to: 2, term: 2, index: 5, logTerm: 1 }))
+  // The only response rejects the append, and asks for a snapshot that covers the log.
   expect(node.ready()).toMatchObject({ snapshot: undefined, messages: [{ reject: true, requestSnapshot: 5 }] })
 })
 
@@ -23,7 +23,7 @@ it('a leader ignores a snapshot request for an index that the follower has ackno
     [match, 'replicate'],
     [match + 1, 'snapshot'],
   ] as const) {
-    leader.step(newMessage('append-response', 1, 2, leader.term, { reject: true, requestSnapshot }))
+    leader.step(messageOf('append-response', { from: 2, to: 1, term: leader.term, reject: true, requestSnapshot }))
     expect(leader.progress.get(2)!.state).toBe(state)
   }
 })

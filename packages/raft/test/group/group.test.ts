@@ -14,6 +14,7 @@ describe('a group under random faults', () => {
       await forSeeds(seedCount, (_seed, random) => {
         const simulation = new Simulation(kind, random)
         for (let step = 0; step < stepCount; step++) simulation.step()
+        // Both throw if the `InvariantChecker` finds a violation. `settle` also requires the group to converge.
         simulation.settle()
         applied += simulation.maxApplied
       })
