@@ -7,9 +7,9 @@ import { electionMs, learner, Scenario, text } from './scenario.ts'
 type Corruption = 'corrupt' | 'truncated' | 'missing'
 
 /** Corrupts the end of the snapshot that the store has started to apply, and holds back further ones. */
-async function corruptSnapshot(s: Scenario, storeId: number, corruption: Corruption) {
-  await s.until(() => s.replica(storeId)?.isApplyingSnapshot)
-  const disk = s.cluster.diskOf(storeId)
+async function corruptSnapshot(scenario: Scenario, storeId: number, corruption: Corruption) {
+  await scenario.until(() => scenario.replica(storeId)?.isApplyingSnapshot)
+  const disk = scenario.cluster.diskOf(storeId)
   const path = `/snapshots/${(await disk.list('/snapshots'))[0]!.name}`
   const file = await disk.open(path, 'write')
   const offset = (await file.sizeBytes()) - 4
@@ -19,33 +19,37 @@ async function corruptSnapshot(s: Scenario, storeId: number, corruption: Corrupt
   await file.close()
   if (corruption === 'missing') await disk.remove(path)
   await disk.syncDirectory('/snapshots')
-  return s.holdSnapshots(storeId, 1)
+  return scenario.holdSnapshots(storeId, 1)
 }
 
-/** Voter 103 has the key `a`, and is applying a corrupt snapshot that also has `b`. */
-async function start(corruption: Corruption, paddingBytes = 0) {
-  const s = await Scenario.start({ storeCount: 3 })
-  await s.put('a')
-  await s.run(20)
-  s.isolate(3)
-  await s.put('b')
+/**
+ * Voter 103 has the key `a`, and is applying a corrupt snapshot that also has `b`. Further snapshots wait for
+ * `held.release`.
+ */
+async function start(corruption: Corruption, { paddingBytes = 0 } = {}) {
+  const scenario = await Scenario.start({ storeCount: 3 })
+  await scenario.put('a')
+  await scenario.run(20)
+  scenario.isolate(3)
+  await scenario.put('b')
   const value = new Uint8Array(paddingBytes)
-  await s.propose({ type: 'write', changes: [{ type: 'put', cf: 'default', key: text('padding'), value }] })
-  await s.compact()
-  s.on(3).engines.kvDisk.latencyMs = 5
-  s.heal()
-  return { s, held: await corruptSnapshot(s, 3, corruption) }
+  await scenario.propose({ type: 'write', changes: [{ type: 'put', cf: 'default', key: text('padding'), value }] })
+  await scenario.compact()
+  scenario.on(3).engines.kvDisk.latencyMs = 5
+  scenario.heal()
+  return { scenario, held: await corruptSnapshot(scenario, 3, corruption) }
 }
 
-async function expectRecovery(s: Scenario) {
-  await s.run(2 * electionMs)
-  await s.put('c')
-  await s.run(500)
-  expect(await Promise.all(['a', 'b', 'c'].map((key) => s.value(3, key)))).toEqual(['a', 'b', 'c'])
-  expect(s.replica(3)!.hasData).toBe(true)
-  await s.restart(3)
-  expect(s.replica(3)!.hasData).toBe(true)
-  await s.end()
+/** Checks that store 3 gets all keys and a new write, and keeps its data over a restart. Ends the scenario. */
+async function expectRecovery(scenario: Scenario) {
+  await scenario.run(2 * electionMs)
+  await scenario.put('c')
+  await scenario.run(500)
+  expect(await Promise.all(['a', 'b', 'c'].map((key) => scenario.value(3, key)))).toEqual(['a', 'b', 'c'])
+  expect(scenario.replica(3)!.hasData).toBe(true)
+  await scenario.restart(3)
+  expect(scenario.replica(3)!.hasData).toBe(true)
+  await scenario.end()
 }
 
 describe('a snapshot file that is corrupted on disk', () => {
@@ -53,74 +57,80 @@ describe('a snapshot file that is corrupted on disk', () => {
     'is requested again, and no partial data is served: %s',
     async (corruption) => {
       // More than one engine batch precedes the corruption.
-      const { s, held } = await start(corruption, 2 ** 20)
-      await s.until(() => held.messages.length > 0)
-      expect(await s.value(3, 'a')).toBeUndefined()
+      const { scenario, held } = await start(corruption, { paddingBytes: 2 ** 20 })
+      await scenario.until(() => held.messages.length > 0)
+      expect(await scenario.value(3, 'a')).toBeUndefined()
       for (const read of [{ replicaRead: true }, { staleReadTs: 0n }])
-        expect(() => s.on(3).kv.snapshot({ regionId: 1, ...read })).toThrow(ReadIndexNotReadyError)
-      expect(s.leader().pendingPeers).toMatchObject([{ id: 103 }])
+        expect(() => scenario.on(3).kv.snapshot({ regionId: 1, ...read })).toThrow(ReadIndexNotReadyError)
+      expect(scenario.leader().pendingPeers).toMatchObject([{ id: 103 }])
       held.release()
-      await expectRecovery(s)
+      await expectRecovery(scenario)
     },
   )
 
   it.each([0, 3, 6, 9, 12, 15, 30])(
     'a corrupt snapshot file does not prevent a restart after a crash %i ms into applying it',
     async (ms) => {
-      const { s, held } = await start('corrupt')
-      await s.run(ms)
-      await s.restart(3)
-      await s.restart(3)
+      const { scenario, held } = await start('corrupt')
+      await scenario.run(ms)
+      await scenario.restart(3)
+      await scenario.restart(3)
       held.release()
-      await expectRecovery(s)
+      await expectRecovery(scenario)
     },
   )
 
   it('leaves a peer that keeps its vote, rejects shorter logs and does not campaign', async () => {
-    const { s } = await start('corrupt')
-    s.isolate(3)
-    const { term, meta } = s.replica(3)!
-    await s.run(2 * electionMs)
-    const { lastIndex } = s.replica(3)!.node
-    await s.restart(3)
-    await s.run(2 * electionMs)
-    expect(s.replica(3)!.hardState).toMatchObject({ term, vote: 101 })
-    expect([s.replica(3)!.node.role, s.replica(3)!.hasData]).toEqual(['follower', false])
-    for (const [index, vote] of [
-      [lastIndex - 1, 0],
-      [lastIndex, 102],
-    ] as const) {
-      s.on(3).store.receive(
-        toPeerMessage(newMessage('vote', 103, 102, term + 1, { index, logTerm: term }), s.replica(2)!, meta),
-      )
-      await s.run(20)
-      expect(s.replica(3)!.hardState.vote).toBe(vote)
+    const { scenario } = await start('corrupt')
+    scenario.isolate(3)
+    const { term, meta } = scenario.replica(3)!
+    await scenario.run(2 * electionMs)
+    const { lastIndex } = scenario.replica(3)!.node
+    await scenario.restart(3)
+    await scenario.run(2 * electionMs)
+    expect(scenario.replica(3)!.hardState).toMatchObject({ term, vote: 101 })
+    expect(scenario.replica(3)!.node.role).toBe('follower')
+    expect(scenario.replica(3)!.hasData).toBe(false)
+
+    // Peer 102 asks for its vote twice: with a shorter log, and with an equal one.
+    const nobody = 0
+    for (const { index, vote } of [
+      { index: lastIndex - 1, vote: nobody },
+      { index: lastIndex, vote: 102 },
+    ]) {
+      scenario
+        .on(3)
+        .store.receive(
+          toPeerMessage(newMessage('vote', 103, 102, term + 1, { index, logTerm: term }), scenario.replica(2)!, meta),
+        )
+      await scenario.run(20)
+      expect(scenario.replica(3)!.hardState.vote).toBe(vote)
     }
-    await s.restart(3)
-    expect(s.replica(3)!.hardState).toMatchObject({ term: term + 1, vote: 102 })
-    await s.end()
+    await scenario.restart(3)
+    expect(scenario.replica(3)!.hardState).toMatchObject({ term: term + 1, vote: 102 })
+    await scenario.end()
   })
 
   it('is replaced by a new leader that needs the vote of the peer', async () => {
-    const { s, held } = await start('corrupt')
-    await s.cluster.crashStore(1)
+    const { scenario, held } = await start('corrupt')
+    await scenario.cluster.crashStore(1)
     held.release()
-    await expectRecovery(s)
+    await expectRecovery(scenario)
   })
 
   it.each([0, electionMs])('does not revive a new peer that is removed %i ms later', async (ms) => {
-    const s = await Scenario.start()
-    await s.put('a')
-    s.on(4).engines.kvDisk.latencyMs = 200
-    await s.add(learner(104))
-    await corruptSnapshot(s, 4, 'corrupt')
-    await s.run(ms)
-    await s.remove(learner(104))
-    s.on(4).store.removeIfStale(s.leader().region)
-    await s.run()
-    expect(s.replica(4)?.meta).toBeUndefined()
-    await s.restart(4)
-    expect(s.on(4).store.replicas.isRemoved(1, learner(104))).toBe(true)
-    await s.end()
+    const scenario = await Scenario.start()
+    await scenario.put('a')
+    scenario.on(4).engines.kvDisk.latencyMs = 200
+    await scenario.add(learner(104))
+    await corruptSnapshot(scenario, 4, 'corrupt')
+    await scenario.run(ms)
+    await scenario.remove(learner(104))
+    scenario.on(4).store.removeIfStale(scenario.leader().region)
+    await scenario.run()
+    expect(scenario.replica(4)?.meta).toBeUndefined()
+    await scenario.restart(4)
+    expect(scenario.on(4).store.replicas.isRemoved(1, learner(104))).toBe(true)
+    await scenario.end()
   })
 })

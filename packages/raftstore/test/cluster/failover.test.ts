@@ -7,9 +7,11 @@ import { SimulatedCluster } from './simulated-cluster.ts'
 const { baseTickMs, leaseMs, failureTimeoutMs, hibernation } = defaultRaftStoreOptions
 /** Raft's own timers need this long or longer, so whatever happens sooner is the work of the failure detector. */
 const electionTimeoutMs = 10_000
+/** For this long after a leader's last message, or after a restart, a voter refuses to vote. It outlasts a lease. */
 const holdMs = 1650
 /** The detector's resolution, and a few round trips. */
 const slackMs = 400
+const defaultRegionCount = 8
 const put = { type: 'put', cf: 'default', key: text('~'), value: text('value') } as const
 
 let cluster: SimulatedCluster
@@ -21,10 +23,10 @@ afterEach(async () => {
 })
 
 /** Starts three stores with the default timeouts. Store 1 leads all regions, and they hibernate. */
-async function start(regionCount = 8, options: Partial<RaftStoreOptions> = {}): Promise<void> {
+async function start({ regionCount = defaultRegionCount } = {}): Promise<void> {
   cluster = await SimulatedCluster.start(seededRandom(1), {
     storeCount: 3,
-    options: { baseTickMs, leaseMs, failureTimeoutMs, hibernation, ...options },
+    options: { baseTickMs, leaseMs, failureTimeoutMs, hibernation },
   })
   await run(3000)
   await cluster.clock.settle(cluster.leaderOf(1)!.replica.transferLeader(101), 1000)
@@ -46,6 +48,7 @@ const run = (ms: number) => cluster.clock.advance(ms)
 const on = (storeId: StoreId) => cluster.store(storeId)!
 const replicaOn = (storeId: StoreId, regionId = 1) => on(storeId).store.replicas.get(regionId)!
 const leaderCount = (storeId: StoreId) => regionIds.filter((id) => replicaOn(storeId, id).hasAppliedCurrentTerm).length
+/** The number of regions that store 2 or 3 leads. */
 const movedCount = () => leaderCount(2) + leaderCount(3)
 const terms = () => regionIds.map((id) => replicaOn(2, id).term)
 
@@ -66,11 +69,11 @@ function isolate(storeId: StoreId): void {
 
 describe('the regions of a store get new leaders', () => {
   it('one failure timeout after it has fallen silent, and the other stores share them', async () => {
-    await start(40)
+    await start({ regionCount: 40 })
     isolate(1)
     await run(failureTimeoutMs + slackMs)
-    expect(movedCount()).toBe(40)
-    expect(Math.min(leaderCount(2), leaderCount(3))).toBeGreaterThanOrEqual(15)
+    expect(movedCount()).toBe(regionIds.length)
+    expect(Math.min(leaderCount(2), leaderCount(3)), 'the smaller share').toBeGreaterThanOrEqual(15)
   })
 
   it('in half of that time if its connections have broken', async () => {
@@ -78,7 +81,7 @@ describe('the regions of a store get new leaders', () => {
     await cluster.crashStore(1)
     for (const { store } of cluster.stores) store.reportUnreachable(1)
     await run(failureTimeoutMs / 2 + slackMs)
-    expect(movedCount()).toBe(8)
+    expect(movedCount()).toBe(regionIds.length)
   })
 
   it('if it restarts before it is suspected', async () => {
@@ -86,14 +89,14 @@ describe('the regions of a store get new leaders', () => {
     await cluster.crashStore(1)
     ;(await cluster.startStore(1)).store.broadcastWakeUp()
     await run(failureTimeoutMs / 4 + slackMs)
-    expect(movedCount()).toBe(8)
+    expect(movedCount()).toBe(regionIds.length)
   })
 
   it('if it can send but not receive', async () => {
     await start()
     cluster.network.cut([2, 3], [1])
     await keepWriting(1.25 * failureTimeoutMs + holdMs + slackMs)
-    expect(movedCount()).toBe(8)
+    expect(movedCount()).toBe(regionIds.length)
   })
 
   it('if its log disk hangs, even during a handover that waits for that disk', async () => {
@@ -104,7 +107,7 @@ describe('the regions of a store get new leaders', () => {
       .transferLeader(102)
       .catch(() => {})
     await keepWriting(1.25 * failureTimeoutMs + holdMs + slackMs)
-    expect(movedCount()).toBe(8)
+    expect(movedCount()).toBe(regionIds.length)
     expect(leaderCount(1)).toBe(0)
   })
 
@@ -125,28 +128,31 @@ describe('the regions of a store get new leaders', () => {
     await keepWriting(2.5 * failureTimeoutMs)
     expect(movedCount()).toBe(0)
     await keepWriting(failureTimeoutMs + holdMs)
-    expect(movedCount()).toBe(8)
+    expect(movedCount()).toBe(regionIds.length)
     recover()
   })
 
   it('if only the voter that is not preferred has the whole log', async () => {
-    for (const behind of [2, 3]) {
-      await start(1)
+    for (const { behind, current } of [
+      { behind: 2, current: 3 },
+      { behind: 3, current: 2 },
+    ]) {
+      await start({ regionCount: 1 })
       cluster.network.isLost = ({ to }) => to.storeId === behind
       await cluster.clock.settle(on(1).kv.write({ regionId: 1 }, [put]), 1000)
       isolate(1)
       cluster.network.isLost = () => false
       await run(failureTimeoutMs + slackMs)
-      expect(leaderCount(5 - behind)).toBe(1)
+      expect(leaderCount(current)).toBe(1)
     }
   })
 
   it('in one term, although clients ask both voters and the network reorders messages', async () => {
-    await start(100)
+    await start({ regionCount: 100 })
     const before = terms()
     cluster.network.latencyMs = 30
     isolate(1)
-    while (movedCount() < 100) {
+    while (movedCount() < regionIds.length) {
       for (const regionId of regionIds)
         for (const id of [2, 3])
           if (!replicaOn(id, regionId).isLeader) expect(() => on(id).kv.snapshot({ regionId })).toThrow()
@@ -156,7 +162,7 @@ describe('the regions of a store get new leaders', () => {
   })
 
   it('first where a client asks', async () => {
-    await start(600)
+    await start({ regionCount: 600 })
     cluster.network.latencyMs = 20
     isolate(1)
     while (movedCount() === 0) await run(10)
@@ -165,7 +171,7 @@ describe('the regions of a store get new leaders', () => {
     expect(() => on(2).kv.snapshot({ regionId })).toThrow(new NotLeaderError(regionId, undefined))
     await run(300)
     expect(replicaOn(2, regionId).isLeader).toBe(true)
-    expect(movedCount()).toBeLessThan(500)
+    expect(movedCount(), 'at least 100 other regions still wait').toBeLessThan(regionIds.length - 100)
   })
 })
 
@@ -206,7 +212,7 @@ describe('when all stores restart', () => {
     const startedAt = cluster.clock.now()
     await cluster.clock.settle(on(1).store.evictLeaders(5000), 5000)
     expect(cluster.clock.now() - startedAt).toBeLessThan(slackMs)
-    expect(leaderCount(1)).toBe(8)
+    expect(leaderCount(1)).toBe(regionIds.length)
   })
 
   it.each([
@@ -220,7 +226,7 @@ describe('when all stores restart', () => {
     await run(startedAt + waitMs - 1 - cluster.clock.now())
     expect(leaderCount(1) + movedCount()).toBe(0)
     await run(failureTimeoutMs / 4 + slackMs)
-    expect(leaderCount(1) + movedCount()).toBe(8)
+    expect(leaderCount(1) + movedCount()).toBe(regionIds.length)
   })
 })
 
@@ -236,8 +242,11 @@ describe('a lease ends before another leader is elected', () => {
     await cluster.startStore(storeId, options)
   }
 
-  /** Cuts off store 1, and lets the others campaign all the time until one wins. Returns how long that took. */
-  async function depose(): Promise<number> {
+  /**
+   * Cuts off store 1, and lets the others campaign all the time until one wins. Checks that store 1 has no lease by
+   * then, and returns how long the election took.
+   */
+  async function expectDeposedWithoutLease(): Promise<number> {
     isolate(1)
     const startedAt = cluster.clock.now()
     while (!replicaOn(2).isLeader && !replicaOn(3).isLeader) {
@@ -263,54 +272,54 @@ describe('a lease ends before another leader is elected', () => {
   }
 
   it('however early the others campaign', async () => {
-    await start(1)
+    await start({ regionCount: 1 })
     await renewLease()
     expect(hasLease()).toBe(true)
-    await depose()
+    await expectDeposedWithoutLease()
   })
 
   it('if the voters have a shorter lease and election timeout', async () => {
-    await start(1)
+    await start({ regionCount: 1 })
     for (const id of [2, 3]) await restart(id, { baseTickMs: 50, leaseMs: 200 })
     await run(holdMs - 100)
     await renewLease()
     expect(hasLease()).toBe(true)
-    expect(await depose()).toBeLessThan(leaseMs / 2)
+    expect(await expectDeposedWithoutLease()).toBeLessThan(leaseMs / 2)
   })
 
   it('if the voters restart with such settings', async () => {
-    await start(1)
+    await start({ regionCount: 1 })
     await renewLease()
     isolate(1)
     for (const id of [2, 3]) await restart(id, { baseTickMs: 10, leaseMs: 0 })
     expect(hasLease()).toBe(true)
-    await depose()
+    await expectDeposedWithoutLease()
   })
 
   it('if the leader runs version 0.2.0, whose lease is 9 s', async () => {
-    await start(1)
+    await start({ regionCount: 1 })
     downgrade(1)
     await renewLease()
-    expect(await depose()).toBeGreaterThan(9000)
+    expect(await expectDeposedWithoutLease()).toBeGreaterThan(9000)
   })
 
   it('because a voter of version 0.2.0 backs none', async () => {
-    await start(1)
+    await start({ regionCount: 1 })
     downgrade(2)
     await renewLease()
     expect(hasLease()).toBe(false)
   })
 
   it("if the leader's monotonic clock stops", async () => {
-    await start(1)
+    await start({ regionCount: 1 })
     await renewLease()
     const stoppedAt = cluster.clock.now()
-    await depose()
+    await expectDeposedWithoutLease()
     expect(replicaOn(1).reads.canReadLocally(stoppedAt)).toBe(false)
   })
 
   it('in a region that is split off, because the parent has none until it has applied the split', async () => {
-    await start(1)
+    await start({ regionCount: 1 })
     await renewLease()
     on(1).engines.logDisk.latencyMs = 1000
     const requests = [{ splitKey: text('m'), regionId: 2, peerIds: [201, 202, 203] }]
@@ -319,7 +328,7 @@ describe('a lease ends before another leader is elected', () => {
       .propose({ epoch, body: { type: 'split', requests, rightDerive: true } })
       .catch(() => {})
     await run(100)
-    expect(replicaOn(2, 2).isInitialized).toBe(true)
+    expect(replicaOn(2, 2).isInitialized, 'a follower has applied the split').toBe(true)
     expect(hasLease()).toBe(false)
   })
 })

@@ -105,6 +105,7 @@ describe('an idle region', () => {
         expect(() => kv.snapshot({ regionId })).toThrow(NotLeaderError)
       }
       await cluster.clock.advance(3 * electionMs)
+      expect(cluster.leaderOf(regionId)).toBeDefined()
       await write(cluster)
       await cluster.close()
     },
@@ -116,6 +117,7 @@ describe('an idle region', () => {
     await cluster.crashStore(id)
     for (const { store } of cluster.stores) store.reportUnreachable(id)
     await cluster.clock.advance(2 * electionMs)
+    expect(cluster.leaderOf(regionId)).toBeDefined()
     await write(cluster)
     await cluster.close()
   })
@@ -125,6 +127,7 @@ describe('an idle region', () => {
     const { id } = cluster.leaderOf(regionId)!.store
     await cluster.crashStore(id)
     await cluster.clock.advance(electionMs)
+    // The longest randomized timeout, which does not fit into the time that follows.
     for (const { node } of peersOf(cluster)) node.electionTimeout = 2 * electionTicks - 1
     for (const { store } of cluster.stores) store.reportUnreachable(id)
     await cluster.clock.advance(1.5 * electionTicks * baseTickMs)
@@ -136,6 +139,7 @@ describe('an idle region', () => {
     const cluster = await startHibernating()
     await cluster.crashStore(cluster.leaderOf(regionId)!.store.id)
     await cluster.clock.advance(2 * staleCheckTicks * baseTickMs + 3 * electionMs)
+    expect(cluster.leaderOf(regionId)).toBeDefined()
     await write(cluster)
     await cluster.close()
   })
@@ -213,7 +217,8 @@ describe('an idle region with an absent peer', () => {
     for (const { id } of cluster.stores.filter(({ id }) => id !== store.id)) await cluster.crashStore(id)
     replica.onActivity()
     await cluster.clock.advance(2 * electionMs)
-    expect([replica.isHibernating, replica.isLeader]).toEqual([false, false])
+    expect(replica.isHibernating).toBe(false)
+    expect(replica.isLeader).toBe(false)
     await cluster.close()
   })
 })

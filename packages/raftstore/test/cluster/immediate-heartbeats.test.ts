@@ -23,7 +23,7 @@ beforeEach(async () => {
       close() {},
     }),
   } as unknown as PlacementDriver
-  const far = 2 ** 30
+  const neverReached = 2 ** 30
   pdWorkers = cluster.stores.map(
     ({ store }) =>
       new PdWorker(
@@ -31,10 +31,16 @@ beforeEach(async () => {
         {
           heartbeatIntervalMs: regularMs,
           maxPeerDownMs,
-          splitCheckIntervalMs: far,
-          splitCheckDiffBytes: far,
-          stalePeers: { checkIntervalMs: far, maxLeaderMissingMs: far },
-          split: { splitBytes: far, maxBytes: far, splitKeys: far, maxKeys: far, maxSplitKeyCount: 1 },
+          splitCheckIntervalMs: neverReached,
+          splitCheckDiffBytes: neverReached,
+          stalePeers: { checkIntervalMs: neverReached, maxLeaderMissingMs: neverReached },
+          split: {
+            splitBytes: neverReached,
+            maxBytes: neverReached,
+            splitKeys: neverReached,
+            maxKeys: neverReached,
+            maxSplitKeyCount: 1,
+          },
         },
       ),
   )
@@ -63,14 +69,15 @@ describe('a region heartbeat is sent immediately', () => {
     const peer = leader().replica.region.peers.find(({ storeId }) => storeId === to)!
     await leader().replica.transferLeader(peer.id)
     await cluster.clock.advance(electionMs)
-    const all = reports.filter(({ report }) => report.leader.storeId === to)
-    expect(all[0]!.at).toBe(ledAt)
+    const heartbeats = reports.filter(({ report }) => report.leader.storeId === to)
+    const [first, last] = [heartbeats[0]!, heartbeats.at(-1)!]
+    expect(first.at).toBe(ledAt)
     // The leader does not know its peers' progress yet. PD would schedule nothing for the region until none is
     // reported as pending.
-    expect(all[0]!.report.pendingPeers).toHaveLength(2)
-    expect(all.at(-1)!.report.pendingPeers).toEqual([])
-    expect(all.at(-1)!.at - ledAt).toBeLessThanOrEqual(roundMs)
-    expect(all.length).toBeLessThanOrEqual(3)
+    expect(first.report.pendingPeers).toHaveLength(2)
+    expect(last.report.pendingPeers).toEqual([])
+    expect(last.at - ledAt).toBeLessThanOrEqual(roundMs)
+    expect(heartbeats.length, 'the first, and at most one per follower').toBeLessThanOrEqual(3)
   })
 
   it('after a conf change', async () => {

@@ -36,9 +36,9 @@ describe('a store that is about to close', () => {
   })
 
   it('transfers them to the store that has been up the longest, which clients are connected to', async () => {
-    for (const at of [0, 1]) {
+    for (const isReversed of [false, true]) {
       const { cluster, leader } = await startWithLeader()
-      const [away, steady] = at === 0 ? followersOf(cluster) : followersOf(cluster).reverse()
+      const [away, steady] = isReversed ? followersOf(cluster).reverse() : followersOf(cluster)
       leader.store.reportUnreachable(away!)
       await cluster.crashStore(away!)
       const back = await cluster.startStore(away!)
@@ -62,11 +62,11 @@ describe('a store that is about to close', () => {
     await cluster.clock.advance(30_000)
     const regionIds = [1, ...parts.map(({ regionId }) => regionId)]
     const leaders = () => regionIds.map((id) => cluster.leaderOf(id)!.store.id)
-    expect(leaders()).toEqual(Array(4).fill(leader.id))
+    expect(leaders()).toEqual(regionIds.map(() => leader.id))
     await cluster.clock.settle(leader.store.evictLeaders(5000), 5000)
     await cluster.clock.advance(baseTickMs)
     const others = cluster.stores.map(({ id }) => id).filter((id) => id !== leader.id)
-    expect(leaders().sort()).toEqual([...others, ...others].sort())
+    expect(leaders().sort(), 'two regions on each other store').toEqual([...others, ...others].sort())
     await cluster.close()
   })
 

@@ -110,6 +110,7 @@ describe('PD with Raft stores', () => {
     const { cluster, pd, errors, run, close } = await startCluster()
     await run(2 * electionMs)
     const { store, replica } = cluster.leaderOf(1)!
+    // 40 values of 500 bytes exceed `maxBytes`, which is 12 KiB.
     for (let count = 0; count < 40; count++) {
       const key = text(`key-${String(count).padStart(3, '0')}`)
       const write = store.kv.write({ regionId: 1, epoch: replica.region.epoch }, [
@@ -120,7 +121,7 @@ describe('PD with Raft stores', () => {
     await run(10_000)
     const routes = await pd.regionsInRange(new Uint8Array(0), new Uint8Array(0), 0)
     expect(routes.length).toBeGreaterThan(1)
-    expect(routes.at(-1)!.region.id).toBe(1)
+    expect(routes.at(-1)!.region.id, 'the rightmost part keeps the id').toBe(1)
     for (const { leader } of routes) expect(leader).toBeDefined()
     expect(errors).toEqual([])
     await close()
@@ -128,7 +129,7 @@ describe('PD with Raft stores', () => {
   it('merges small adjacent regions wherever their peers are, and learns of the result', async () => {
     const { cluster, pd, errors, run, close } = await startCluster({ splitMergeIntervalMs: 30_000 })
     await run(120_000)
-    const cut = async (regionId: number, key: string) => {
+    const splitAt = async (regionId: number, key: string) => {
       const { replica } = cluster.leaderOf(regionId)!
       const [ids] = await pd.askSplit(replica.region, 1)
       const requests = [{ splitKey: text(key), ...ids! }]
@@ -143,7 +144,7 @@ describe('PD with Raft stores', () => {
       const put = { type: 'put', cf: 'default', key: text(key), value: text('1') } as const
       await cluster.clock.settle(store.kv.write({ regionId, epoch: replica.region.epoch }, [put]), 5_000)
     }
-    await cut(1, 'm')
+    await splitAt(1, 'm')
     // Not a multiple of 500 ms, which is when PD starts to transfer leaders and a region briefly has none.
     await cluster.clock.advance(750)
     const [first] = await pd.regionsInRange(new Uint8Array(0), text('m'), 1)

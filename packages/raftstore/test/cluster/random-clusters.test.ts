@@ -60,8 +60,9 @@ describe('clusters under random faults', () => {
         const data = await Promise.all(
           region.peers.map(({ storeId }) => chaos.dataOf(storeId, region.startKey, region.endKey)),
         )
-        expect(new Set(data).size).toBe(1)
+        expect(new Set(data).size, `different copies of region ${region.id}`).toBe(1)
       }
+      expect(client.writeCount).toBeGreaterThan(0)
       expect(client.readCount).toBeGreaterThan(client.replicaReadCount)
       expect(client.replicaReadCount).toBeGreaterThan(0)
       await cluster.close()

@@ -2,7 +2,7 @@
 import { type Peer, seededRandom } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import type { CommandBody } from '../../src/index.ts'
-import { regionAt } from '../store-fixture.ts'
+import { anyStoreOptions, regionAt } from '../store-fixture.ts'
 import { baseTickMs, electionTicks, SimulatedCluster } from './simulated-cluster.ts'
 
 const electionMs = 2 * electionTicks * baseTickMs
@@ -26,6 +26,7 @@ const valueOn = (cluster: SimulatedCluster, storeId: number, key: string) =>
 const learner: Peer = { id: 202, storeId: 2, role: 'learner' }
 const voter: Peer = { ...learner, role: 'voter' }
 
+/** Region 1 has its only voter on store 1, and the key `before`. Stores 2 and 3 are empty. */
 async function startAlone(): Promise<SimulatedCluster> {
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, voterCount: 1 })
   await cluster.clock.advance(electionMs)
@@ -144,7 +145,10 @@ describe('a region that is split', () => {
       await cluster.crashStore(1)
       const { store } = await cluster.startStore(1)
       await cluster.clock.advance(2 * baseTickMs)
-      expect(store.views().map(({ isLeader }) => isLeader)).toEqual([true, true])
+      expect(
+        store.views().map(({ isLeader }) => isLeader),
+        `both regions are led, with seed ${seed}`,
+      ).toEqual([true, true])
       await cluster.close()
     }
   })
@@ -187,9 +191,9 @@ describe('a region that is split', () => {
     })
     await change(cluster, 1, { type: 'split', requests, rightDerive: true })
     await cluster.clock.advance(10)
-    expect(cluster.stores.map(({ store }) => store.replicas.get(2) !== undefined)).toEqual(
-      cluster.stores.map(({ id }) => id === leader.id),
-    )
+    const storesWithSplit = cluster.stores.filter(({ store }) => store.replicas.get(2) !== undefined)
+    expect(storesWithSplit.map(({ id }) => id)).toEqual([leader.id])
+
     await cluster.clock.advance((electionTicks * baseTickMs) / 2)
     for (const { regionId } of requests) expect(cluster.leaderOf(regionId)?.store.id).toBe(leader.id)
     await write(cluster, 2, 'b', '2')
@@ -198,7 +202,11 @@ describe('a region that is split', () => {
 })
 
 describe('a follower that needs compacted entries', () => {
-  it('catches up from a snapshot, wherever the transfer is interrupted', async () => {
+  const keys = Array.from({ length: 100 }, (_, index) => `k${index}`)
+  const value = 'v'.repeat(100)
+
+  /** Restarts a follower after the leader has compacted the writes of `keys` out of its log. */
+  async function startWithRestartedFollower() {
     const cluster = await SimulatedCluster.start(seededRandom(1), {
       storeCount: 3,
       options: {
@@ -215,18 +223,46 @@ describe('a follower that needs compacted entries', () => {
     await cluster.clock.advance(2 * electionMs)
     const away = [1, 2, 3].find((id) => id !== cluster.leaderOf(1)!.store.id)!
     await cluster.crashStore(away)
-    for (let count = 0; count < 100; count++) await write(cluster, 1, `k${count}`, 'v'.repeat(100))
+    for (const key of keys) await write(cluster, 1, key, value)
     await cluster.clock.advance(electionMs)
-    await cluster.startStore(away)
+    return { cluster, follower: await cluster.startStore(away) }
+  }
+
+  it('catches up from a snapshot, although the network loses messages for a while', async () => {
+    const { cluster, follower } = await startWithRestartedFollower()
     await cluster.clock.advance(20)
     cluster.network.dropRate = 0.4
     await cluster.clock.advance(electionMs)
     cluster.network.dropRate = 0
     await cluster.clock.advance(4 * electionMs)
+
     expect(cluster.network.snapshotCount).toBeGreaterThan(0)
-    for (let count = 0; count < 100; count++) {
-      expect(await valueOn(cluster, away, `k${count}`)).toEqual(text('v'.repeat(100)))
+    for (const key of keys) expect(await valueOn(cluster, follower.id, key)).toEqual(text(value))
+    await cluster.close()
+  })
+
+  it('catches up from a snapshot, wherever the transfer is interrupted', async () => {
+    const { cluster, follower } = await startWithRestartedFollower()
+    // Each transfer breaks one chunk later than the previous one, until one is complete.
+    let interruptionCount = 0
+    async function* interrupted(chunks: AsyncIterable<Uint8Array>) {
+      let chunkCount = 0
+      for await (const chunk of chunks) {
+        if (chunkCount++ === interruptionCount) {
+          interruptionCount++
+          throw new Error('connection lost')
+        }
+        yield chunk
+      }
     }
+    const receive = follower.store.receiveSnapshot.bind(follower.store)
+    follower.store.receiveSnapshot = (message, chunks) => receive(message, interrupted(chunks))
+    await cluster.clock.advance(20 * electionMs)
+
+    const { snapshotChunkBytes } = anyStoreOptions({ storeId: follower.id })
+    expect(interruptionCount).toBeGreaterThan((keys.length * value.length) / snapshotChunkBytes)
+    expect(cluster.network.snapshotCount).toBe(interruptionCount + 1)
+    for (const key of keys) expect(await valueOn(cluster, follower.id, key)).toEqual(text(value))
     await cluster.close()
   })
 })

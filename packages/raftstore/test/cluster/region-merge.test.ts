@@ -26,11 +26,13 @@ async function startSplit(options: Partial<ClusterOptions> = {}): Promise<Simula
   return cluster
 }
 
+/** Moves the leadership of a region to a store. */
 async function lead(cluster: SimulatedCluster, regionId: RegionId, storeId: number): Promise<void> {
   const { replica } = cluster.leaderOf(regionId)!
   const wanted = replica.region.peers.find((member) => member.storeId === storeId)!
   if (replica.meta.id !== wanted.id) replica.transferLeader(wanted.id)
   await cluster.clock.advance(electionMs)
+  expect(cluster.leaderOf(regionId)!.store.id).toBe(storeId)
 }
 
 async function change(cluster: SimulatedCluster, regionId: RegionId, body: CommandBody): Promise<void> {
@@ -69,6 +71,7 @@ function stallEngine(cluster: SimulatedCluster, storeId: number, method: 'write'
   engine[method] = (...args: unknown[]) => recovered.then(() => run(...args))
 }
 
+/** Checks that on every store the target has the whole range and data, and the source is a tombstone without a log. */
 async function expectMerged(cluster: SimulatedCluster): Promise<void> {
   for (const { id, store, engines } of cluster.stores) {
     expect(store.failure).toBeUndefined()
@@ -108,15 +111,17 @@ async function startMergedWithout4(role: 'voter' | 'learner' = 'voter'): Promise
 describe('two adjacent regions', () => {
   it('merge, keeping the data of both', async () => {
     const cluster = await startSplit()
-    const before = [cluster.leaderOf(source)!.replica.region.epoch, cluster.leaderOf(target)!.replica.region.epoch]
+    const sourceEpoch = cluster.leaderOf(source)!.replica.region.epoch
+    const targetEpoch = cluster.leaderOf(target)!.replica.region.epoch
     await merge(cluster)
     await cluster.clock.advance(electionMs)
     await expectMerged(cluster)
-    expect(cluster.mergeCount).toBe(3)
+    expect(cluster.mergeCount, 'once per store').toBe(3)
     const { epoch } = cluster.leaderOf(target)!.replica.region
+    // PrepareMerge raises the version of the source, and CommitMerge exceeds both versions.
     expect(epoch).toEqual({
-      confVer: before[1]!.confVer,
-      version: Math.max(before[0]!.version + 1, before[1]!.version) + 1,
+      confVer: targetEpoch.confVer,
+      version: Math.max(sourceEpoch.version + 1, targetEpoch.version) + 1,
     })
     await write(cluster, target, 'b', '3')
     await cluster.clock.advance(electionMs)
@@ -301,11 +306,13 @@ describe('two adjacent regions', () => {
     const { store, replica } = cluster.leaderOf(source)!
     const requests = [{ splitKey: text('p'), regionId: 3, peerIds: [301, 302, 303] }]
     const old = cluster.leaderOf(target)!.replica.region
+    const { version } = replica.region.epoch
     const split = change(cluster, target, { type: 'split', requests, rightDerive: false })
     await store.store.mergeInto(source, old).catch(() => {})
     await split
     await cluster.clock.advance(2 * electionMs)
     expect(replica.merging).toBeUndefined()
+    expect(replica.region.epoch.version, 'after PrepareMerge and RollbackMerge').toBe(version + 2)
     expect(replica.isLeader).toBe(true)
     await write(cluster, source, 'b', '3')
     await cluster.clock.advance(electionMs)
@@ -398,7 +405,7 @@ describe('two adjacent regions', () => {
     await changePeer('remove-node', 1)
     await merge(cluster)
     await cluster.clock.advance(electionMs)
-    expect([1, 2, 4].map((storeId) => regionOn(cluster, storeId, source))).toEqual([undefined, undefined, undefined])
+    for (const storeId of [1, 2, 4]) expect(regionOn(cluster, storeId, source), `on store ${storeId}`).toBeUndefined()
 
     await cluster.startStore(3)
     // As the check for stale peers does. PD no longer knows the source.

@@ -39,8 +39,8 @@ describe('an observer of a store', () => {
     const busy = new Promise<void>((resolve) => {
       ready = resolve
     })
-    const ended: RegionId[] = []
-    store.store.observe({ beforeHandover: () => busy, onHandoverAborted: ({ id }) => ended.push(id) })
+    const abortedHandovers: RegionId[] = []
+    store.store.observe({ beforeHandover: () => busy, onHandoverAborted: ({ id }) => abortedHandovers.push(id) })
     const others = cluster.stores.map(({ id }) => id).filter((id) => id !== store.id)
     const target = replica.region.peers.find(({ storeId }) => storeId === others[0])!
     const outcome = replica.transferLeader(target.id).catch((error: unknown) => error)
@@ -49,26 +49,28 @@ describe('an observer of a store', () => {
     expect(replica.isLeader).toBe(false)
     ready()
     expect(await outcome).toBeInstanceOf(NotLeaderError)
-    expect(ended).toEqual([])
+    expect(abortedHandovers).toEqual([])
     await cluster.close()
   })
 
   it('is called once before a store transfers its leaders, and the store waits for it', async () => {
     const { cluster, store } = await startWithLeader()
     let callCount = 0
+    const observerMs = 200
     store.store.observe({
       async beforeHandover(_, write) {
         callCount++
         await write([put('a')])
-        await new Promise<void>((resolve) => cluster.clock.after(200, resolve))
+        await new Promise<void>((resolve) => cluster.clock.after(observerMs, resolve))
         await write([put('b')])
       },
     })
     const startedAt = cluster.clock.now()
     await cluster.clock.settle(store.store.evictLeaders(5000), 5000)
-    expect(cluster.clock.now() - startedAt).toBeGreaterThanOrEqual(200)
+    expect(cluster.clock.now() - startedAt).toBeGreaterThanOrEqual(observerMs)
     const next = cluster.leaderOf(1)!.store
-    expect([callCount, next.id === store.id]).toEqual([1, false])
+    expect(callCount).toBe(1)
+    expect(next.id).not.toBe(store.id)
     await cluster.clock.advance(electionMs)
     const snapshot = await cluster.clock.settle(Promise.resolve(next.kv.snapshot({ regionId: 1 })), electionMs)
     expect(await snapshot.getMany('default', [text('a'), text('b')])).toEqual([text('1'), text('1')])
@@ -85,7 +87,9 @@ describe('an observer of a store', () => {
     const events: string[] = []
     away.store.observe({
       onWrite: ({ id }, { changes }) =>
-        events.push(...changes.map((each) => `${id} ${each.type === 'put' && new TextDecoder().decode(each.key)}`)),
+        events.push(
+          ...changes.map((each) => `put ${each.type === 'put' && new TextDecoder().decode(each.key)} in ${id}`),
+        ),
       onRegionChange: ({ type, region }) => events.push(`${type} ${region.id}`),
     })
     const here = cluster.stores.map(({ id }) => id).filter((id) => id !== away.id)
@@ -98,7 +102,7 @@ describe('an observer of a store', () => {
     expect(events).toEqual([])
     cluster.network.heal()
     await cluster.clock.advance(2 * electionMs)
-    expect(events).toEqual(['2 a', '2 b', 'merge 1'])
+    expect(events).toEqual(['put a in 2', 'put b in 2', 'merge 1'])
     await cluster.close()
   })
 })

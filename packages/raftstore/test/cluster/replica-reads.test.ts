@@ -22,7 +22,8 @@ const read: ReplicaRead = { readTs: 7n, ranges: [{ start: key, end: Uint8Array.o
 
 let cluster: SimulatedCluster
 
-async function start(isHibernating = false): Promise<void> {
+/** Three stores, on which the key has the value 1. */
+async function start({ isHibernating = false } = {}): Promise<void> {
   // A leader whose disk hangs must stay in place.
   const options = { hibernation: { isEnabled: isHibernating, staleCheckTicks: 100 }, failureTimeoutMs: 600_000 }
   cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, options })
@@ -46,7 +47,7 @@ async function valueAt({ kv }: ClusterStore, what?: ReplicaRead, at = context): 
 }
 
 /** Like `valueAt`, but advances the clock until the read finishes. */
-const settled = (store: ClusterStore, what?: ReplicaRead, at = context) =>
+const readSettled = (store: ClusterStore, what?: ReplicaRead, at = context) =>
   cluster.clock.settle(valueAt(store, what, at), 60_000)
 
 function isolate({ id }: ClusterStore): void {
@@ -60,7 +61,7 @@ describe('a follower read', () => {
     await start()
     for (let value = 2; value < 20; value++) {
       await write(value)
-      for (const store of cluster.stores) expect(await settled(store)).toBe(value)
+      for (const store of cluster.stores) expect(await readSettled(store)).toBe(value)
     }
     for (const { kv } of followers()) {
       expect(() => kv.snapshot({ regionId: 1 })).toThrow(NotLeaderError)
@@ -69,13 +70,14 @@ describe('a follower read', () => {
   })
 
   it('wakes up a hibernating region', async () => {
-    await start(true)
+    await start({ isHibernating: true })
     await cluster.clock.advance(2 * electionMs)
     const [follower] = followers()
     expect(cluster.stores.every(({ store }) => store.replicas.get(1)!.isHibernating)).toBe(true)
     const before = cluster.clock.now()
-    expect(await settled(follower!)).toBe(1)
+    expect(await readSettled(follower!)).toBe(1)
     expect(cluster.clock.now() - before).toBeLessThan(baseTickMs * electionTicks)
+    expect(cluster.leaderOf(1)!.replica.isHibernating).toBe(false)
   })
 
   it('is retried when its ReadIndex request is lost', async () => {
@@ -121,7 +123,7 @@ describe('a follower read', () => {
     }
     cluster.network.heal()
     expect(await cluster.clock.settle(value, electionMs)).toBe(2)
-    expect(requestCount).toBe(1)
+    expect(requestCount, 'ReadIndex requests in the new term').toBe(1)
   })
 
   it('fails when no leader responds', async () => {
@@ -129,8 +131,8 @@ describe('a follower read', () => {
     const [follower] = followers()
     isolate(follower!)
     const before = cluster.clock.now()
-    const error = await settled(follower!).catch((failure: unknown) => failure)
-    expect(error instanceof ReadIndexNotReadyError || error instanceof NotLeaderError).toBe(true)
+    const error = await readSettled(follower!).catch((failure: unknown) => failure)
+    expect(error).toBeOneOf([expect.any(ReadIndexNotReadyError), expect.any(NotLeaderError)])
     expect(cluster.clock.now() - before).toBeLessThanOrEqual(baseTickMs * electionTicks)
     await cluster.clock.advance(2 * electionMs)
     // The follower has lost its leader, and reports that immediately.
@@ -143,10 +145,10 @@ describe('a follower read', () => {
     // ReadIndex messages and heartbeats are still delivered.
     cluster.network.isLost = ({ message, to }) => message.type === 'append' && to.storeId === follower!.id
     await write(2)
-    await expect(settled(follower!)).rejects.toThrow(ReadIndexNotReadyError)
+    await expect(readSettled(follower!)).rejects.toThrow(ReadIndexNotReadyError)
     cluster.network.isLost = () => false
     await cluster.clock.advance(electionMs)
-    expect(await settled(follower!)).toBe(2)
+    expect(await readSettled(follower!)).toBe(2)
   })
 
   it('is rejected if the region was split during the wait', async () => {
@@ -159,7 +161,7 @@ describe('a follower read', () => {
     await cluster.clock.settle(split, 5_000)
     // The follower does not know that the split is committed, so it accepts the request.
     expect(follower!.store.replicas.get(1)!.region.epoch).toEqual(epoch)
-    await expect(settled(follower!, undefined, { ...context, epoch })).rejects.toThrow(EpochNotMatchError)
+    await expect(readSettled(follower!, undefined, { ...context, epoch })).rejects.toThrow(EpochNotMatchError)
   })
 
   it('is rejected while the region is being merged', async () => {
@@ -175,7 +177,7 @@ describe('a follower read', () => {
     // The reader does not know that the merge is prepared.
     expect(reader.store.replicas.get(2)!.merging).toBeUndefined()
     const at = { regionId: source.regionId, replicaRead: true }
-    await expect(settled(reader, undefined, at)).rejects.toThrow(MergingModeError)
+    await expect(readSettled(reader, undefined, at)).rejects.toThrow(MergingModeError)
   })
 })
 
@@ -207,14 +209,15 @@ describe('a leader read while the disk of the leader hangs', () => {
   it.each([0, electionMs, 3 * electionMs])('sees what a follower has returned %i ms earlier', async (delayMs) => {
     await start()
     await commitWithoutLeaderDisk(2)
-    expect(await settled(followers()[0]!)).toBe(2)
+    expect(await readSettled(followers()[0]!)).toBe(2)
     await keepReading(delayMs)
-    expect(await settled(leader(), undefined, onLeader)).toBe(2)
+    expect(await readSettled(leader(), undefined, onLeader)).toBe(2)
   })
 
   it('does not wait for the disk if no follower has asked for a read index in this term', async () => {
     await start()
-    expect(await settled(followers()[0]!)).toBe(1)
+    expect(await readSettled(followers()[0]!)).toBe(1)
+    // The leadership moves away and back, which starts a new term.
     for (const { id } of [followers()[0]!, leader()]) {
       await cluster.clock.settle(cluster.leaderOf(1)!.replica.transferLeader(100 + id), 5_000)
       await cluster.clock.advance(electionMs)
@@ -240,7 +243,7 @@ describe('a leader read while the disk of the leader hangs', () => {
     previous.step({ regionId: 1, epoch, from, to: previous.meta, range: undefined, isTombstone: false, message })
     await expect(cluster.clock.settle(outcome, baseTickMs)).rejects.toThrow(NotLeaderError)
     await cluster.clock.advance(baseTickMs)
-    expect(requestCount).toBe(0)
+    expect(requestCount, 'ReadIndex requests that would make the next leader wait').toBe(0)
   })
 })
 
@@ -261,7 +264,7 @@ it('a failed store that is the only voter rejects reads if a learner has returne
     })
   voter.kv.write({ regionId: 1 }, [put(2)]).catch(() => {})
   await cluster.clock.advance(baseTickMs)
-  expect(await settled(scenario.on(4))).toBe(2)
+  expect(await readSettled(scenario.on(4))).toBe(2)
 
   failWrite()
   await scenario.until(() => voter.store.failure)
@@ -287,23 +290,22 @@ describe('a transactional follower read', () => {
     const checked = new Map(cluster.stores.map(({ id }) => [id, [] as ReplicaRead[]]))
     for (const { id, store } of cluster.stores) store.setReadGuard(guardAt(checked.get(id)!))
     const [first, second] = followers()
-    expect(await settled(first!, read)).toBe(1)
-    expect([checked.get(leader().id), checked.get(first!.id), checked.get(second!.id)]).toEqual([[read], [], []])
+    expect(await readSettled(first!, read)).toBe(1)
+    expect(checked.get(leader().id)).toEqual([read])
+    expect(checked.get(first!.id)).toEqual([])
+    expect(checked.get(second!.id)).toEqual([])
   })
 
   it('is rejected by a conflicting lock, without affecting other reads in the same batch', async () => {
     await start()
-    for (const { store } of cluster.stores) store.setReadGuard(guardAt([], 8n))
+    const lockedTs = 8n
+    for (const { store } of cluster.stores) store.setReadGuard(guardAt([], lockedTs))
     const [follower] = followers()
-    const reads = [undefined, read, { ...read, readTs: 8n }, { ...read, readTs: 9n }]
+    const reads = [undefined, read, { ...read, readTs: lockedTs }, { ...read, readTs: lockedTs + 1n }]
     const outcomes = Promise.allSettled(reads.map((what) => valueAt(follower!, what)))
-    const done = await cluster.clock.settle(outcomes, 5_000)
-    expect(done.map((one) => (one.status === 'fulfilled' ? one.value : String(one.reason)))).toEqual([
-      1,
-      1,
-      'Error: locked at 8',
-      1,
-    ])
+    const [raw, earlier, locked, later] = await cluster.clock.settle(outcomes, 5_000)
+    expect(locked).toEqual({ status: 'rejected', reason: new Locked(`locked at ${lockedTs}`) })
+    for (const other of [raw, earlier, later]) expect(other).toEqual({ status: 'fulfilled', value: 1 })
   })
 
   it('waits until the store of the leader has a guard', async () => {
@@ -311,6 +313,8 @@ describe('a transactional follower read', () => {
     const [follower] = followers()
     const value = valueAt(follower!, read)
     await cluster.clock.advance(2 * baseTickMs)
+    expect(await Promise.race([value, 'waiting'])).toBe('waiting')
+
     leader().store.setReadGuard(guardAt([]))
     expect(await cluster.clock.settle(value, electionMs)).toBe(1)
   })

@@ -38,6 +38,7 @@ export class Scenario {
     }
   }
 
+  /** The running store with this id. */
   on(storeId: StoreId) {
     return this.cluster.store(storeId)!
   }
@@ -50,6 +51,7 @@ export class Scenario {
     return this.cluster.leaderOf(regionId)!.replica
   }
 
+  /** Reads a key from a store's engine, bypassing Raft. */
   async value(storeId: StoreId, key: string): Promise<string | undefined> {
     const value = await this.on(storeId).engines.engine.get('default', text(`z${key}`))
     return value && new TextDecoder().decode(value)
@@ -60,6 +62,7 @@ export class Scenario {
     return this.cluster.clock.settle(leader.propose({ epoch: leader.region.epoch, body }), electionMs)
   }
 
+  /** Writes a key with itself as the value. */
   put(key: string, regionId = 1): Promise<void> {
     return this.propose(
       { type: 'write', changes: [{ type: 'put', cf: 'default', key: text(key), value: text(key) }] },
@@ -88,6 +91,7 @@ export class Scenario {
     return this.cluster.clock.settle(this.on(1).store.mergeInto(1, this.leader(2).region), electionMs)
   }
 
+  /** Truncates the log of region 1, so that a peer that lags needs a snapshot. */
   async compact(): Promise<void> {
     await this.run(20)
     await this.propose({ type: 'compact-log', ...this.leader().progress.applied })

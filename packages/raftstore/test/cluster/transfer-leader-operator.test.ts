@@ -4,7 +4,7 @@ import { PdWorker } from '../../src/index.ts'
 import { baseTickMs, electionTicks, SimulatedCluster } from './simulated-cluster.ts'
 
 const electionMs = 2 * electionTicks * baseTickMs
-const far = 2 ** 30
+const neverReached = 2 ** 30
 
 it('a transfer-leader operator to a store that has just restarted is executed immediately', async () => {
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, options: { heartbeatTicks: 9 } })
@@ -21,12 +21,18 @@ it('a transfer-leader operator to a store that has just restarted is executed im
       new PdWorker(
         { store, placementDriver, clock },
         {
-          heartbeatIntervalMs: far,
-          maxPeerDownMs: far,
-          splitCheckIntervalMs: far,
-          splitCheckDiffBytes: far,
-          stalePeers: { checkIntervalMs: far, maxLeaderMissingMs: far },
-          split: { splitBytes: far, maxBytes: far, splitKeys: far, maxKeys: far, maxSplitKeyCount: 1 },
+          heartbeatIntervalMs: neverReached,
+          maxPeerDownMs: neverReached,
+          splitCheckIntervalMs: neverReached,
+          splitCheckDiffBytes: neverReached,
+          stalePeers: { checkIntervalMs: neverReached, maxLeaderMissingMs: neverReached },
+          split: {
+            splitBytes: neverReached,
+            maxBytes: neverReached,
+            splitKeys: neverReached,
+            maxKeys: neverReached,
+            maxSplitKeyCount: 1,
+          },
         },
       ),
   )

@@ -131,13 +131,13 @@ class Recovery {
     await this.#cluster.clock.advance(noticeMs)
   }
 
-  start(failed: StoreId[], isDryRun = false): void {
+  start(failed: StoreId[], { isDryRun = false } = {}): void {
     this.pd.unsafeRecovery.start(failed, { timeoutMs: 300_000, isDryRun })
   }
 
   /** Resolves to the progress log as text. */
-  async run(failed: StoreId[], isDryRun = false): Promise<string> {
-    this.start(failed, isDryRun)
+  async run(failed: StoreId[], { isDryRun = false } = {}): Promise<string> {
+    this.start(failed, { isDryRun })
     const show = () => this.pd.unsafeRecovery.show()
     while (show().at(-1)!.info.startsWith('Collecting')) await this.#cluster.clock.advance(100)
     return JSON.stringify(show(), undefined, 1)
@@ -180,7 +180,7 @@ describe('unsafe recovery', () => {
     await recovery.lose(1, 3)
     expect(await scenario.value(2, 'b')).toBeUndefined()
 
-    const dryRun = await recovery.run([1, 3], true)
+    const dryRun = await recovery.run([1, 3], { isDryRun: true })
     expect(dryRun).toContain('2 of 2 regions have lost their quorum')
     expect(dryRun).toMatch(/region 1 \[-inf, 6d\) continues from store 2: applied index \d+, 1 more entries/i)
     expect(await recovery.pd.store(1)).toMatchObject({ state: 'up' })
@@ -205,6 +205,7 @@ describe('unsafe recovery', () => {
     await scenario.run()
     const recovery = await Recovery.open(scenario.cluster, 4)
     scenario.cluster.network.isLost = ({ to }) => to.storeId === 1
+    // Store 2 receives the entry that removes it, but never learns that it is committed.
     scenario.remove(scenario.replica(2)!.meta).catch(() => {})
     await recovery.lose(1, 3)
     expect(await recovery.run([1, 3])).toContain(finished)
@@ -221,9 +222,11 @@ describe('unsafe recovery', () => {
     await scenario.until(() => scenario.value(4, 'a'))
     const recovery = await Recovery.open(scenario.cluster, 4)
     await recovery.lose(1, 2, 3)
-    expect(await recovery.run([1, 2, 3], true)).toMatch(/All data in \[6d, \+inf\)/i)
+    // Region 2 starts at `m`, which is 6d.
+    expect(await recovery.run([1, 2, 3], { isDryRun: true })).toMatch(/All data in \[6d, \+inf\)/i)
     expect(await recovery.run([1, 2, 3])).toMatch(/created empty region \d+ \[6d, \+inf\)/i)
-    expect([await recovery.read(text('a')), await recovery.read(text('x'))]).toEqual(['a', undefined])
+    expect(await recovery.read(text('a')), "from the learner's region").toBe('a')
+    expect(await recovery.read(text('x')), 'from the empty region').toBeUndefined()
     await recovery.close()
   })
 
@@ -256,6 +259,7 @@ describe('unsafe recovery', () => {
     const recovery = await Recovery.open(cluster, 4)
     await recovery.connect(1)
     await recovery.disconnect(1)
+    // The network separates stores 1 and 2 from stores 3 and 4.
     scenario.cluster.network.isLost = ({ from, to }) => from.storeId <= 2 !== to.storeId <= 2
     await recovery.connect(3, 4)
     await scenario.run(noticeMs)
@@ -372,7 +376,7 @@ describe('unsafe recovery', () => {
       await recovery.lose()
 
       // With several survivors, the dry run may announce the loss of a range of which only an outdated copy exists.
-      const dryRun = await recovery.run(failed, true)
+      const dryRun = await recovery.run(failed, { isDryRun: true })
       const lost = [...dryRun.matchAll(/All data in \[(\S+), (\S+)\)/g)].map(([, ...bounds]) =>
         bounds.map((hex) => (hex!.endsWith('inf') ? emptyBytes : Buffer.from(hex!, 'hex'))),
       )
@@ -411,7 +415,7 @@ describe('unsafe recovery', () => {
         compareBytes(left.region.startKey, right.region.startKey),
       )) {
         const copies = region.peers.map(({ storeId }) => chaos.dataOf(storeId, region.startKey, region.endKey))
-        expect(new Set(await Promise.all(copies)).size).toBe(1)
+        expect(new Set(await Promise.all(copies)).size, `different copies of region ${region.id}`).toBe(1)
         expect(region.peers.map(({ role }) => role)).toEqual(['voter', 'voter', 'voter'])
       }
       for (const key of applied) expect(await recovery.read(key)).toBe(new TextDecoder().decode(key))
