@@ -10,49 +10,56 @@ const region = (id: number, start = '', end = ''): Region => ({
   epoch: { confVer: 1, version: 1 },
   peers: [],
 })
-const name = (index: number, regionId = 2) => ({ regionId, index, term: 8 })
+const snapshotAt = (index: number) => ({ regionId: 2, index, term: 8 })
+const [older, newer] = [snapshotAt(10), snapshotAt(12)]
 
 describe('an accepted snapshot', () => {
   it('is kept until it is applied, even if it arrives while an older one is being applied', () => {
-    const taken = new AcceptedSnapshots()
-    taken.add(name(2417), region(2))
-    taken.markApplying(name(2417))
-    expect(taken.add(name(2535), region(2))).toEqual([])
+    const accepted = new AcceptedSnapshots()
+    accepted.add(older, region(2))
+    accepted.markApplying(older)
+    expect(accepted.add(newer, region(2)), 'superseded snapshots').toEqual([])
     // Either may arrive again meanwhile, and its file has to stay.
-    expect([taken.has(name(2417)), taken.has(name(2535))]).toEqual([true, true])
-    taken.markApplied(name(2417))
-    expect([taken.has(name(2417)), taken.has(name(2535))]).toEqual([false, true])
-    taken.markApplying(name(2535))
-    taken.markApplied(name(2535))
-    expect(taken.has(name(2535))).toBe(false)
+    expect(accepted.has(older)).toBe(true)
+    expect(accepted.has(newer)).toBe(true)
+
+    accepted.markApplied(older)
+    expect(accepted.has(older)).toBe(false)
+    expect(accepted.has(newer)).toBe(true)
+
+    accepted.markApplying(newer)
+    accepted.markApplied(newer)
+    expect(accepted.has(newer)).toBe(false)
   })
 
   it('is superseded by a newer one while it is waiting', () => {
-    const taken = new AcceptedSnapshots()
-    taken.add(name(10), region(2))
-    expect(taken.add(name(10), region(2))).toEqual([])
-    expect(taken.add(name(12), region(2))).toMatchObject([name(10)])
-    expect([taken.has(name(10)), taken.has(name(12))]).toEqual([false, true])
+    const accepted = new AcceptedSnapshots()
+    accepted.add(older, region(2))
+    expect(accepted.add(older, region(2)), 'superseded by a duplicate').toEqual([])
+    expect(accepted.add(newer, region(2)), 'superseded by a newer snapshot').toMatchObject([older])
+    expect(accepted.has(older)).toBe(false)
+    expect(accepted.has(newer)).toBe(true)
   })
 
   it('pauses the replicas that it replaces, until it is superseded by one that does not', () => {
-    const taken = new AcceptedSnapshots()
+    const accepted = new AcceptedSnapshots()
     const source = { regionId: 3 } as Replica
-    taken.add(name(10), region(2), [source])
-    expect(taken.replacedBy(name(10))).toEqual([source])
-    expect(taken.willReplace(source)).toBe(true)
+    accepted.add(older, region(2), [source])
+    expect(accepted.replacedBy(older)).toEqual([source])
+    expect(accepted.willReplace(source)).toBe(true)
 
-    taken.add(name(12), region(2), [])
-    expect(taken.willReplace(source)).toBe(false)
+    accepted.add(newer, region(2), [])
+    expect(accepted.willReplace(source)).toBe(false)
   })
 
   it('reserves its range until its peer is removed', () => {
-    const taken = new AcceptedSnapshots()
-    taken.add(name(10), region(2, 'b', 'd'))
-    expect(taken.overlaps(region(2, 'a', 'z'))).toBe(false)
-    expect(taken.overlaps(region(3, 'c', 'f'))).toBe(true)
-    expect(taken.overlaps(region(3, 'd', 'f'))).toBe(false)
-    taken.dropPending(2)
-    expect(taken.overlaps({ ...region(3), startKey: emptyBytes })).toBe(false)
+    const accepted = new AcceptedSnapshots()
+    accepted.add(older, region(2, 'b', 'd'))
+    expect(accepted.overlaps(region(2, 'a', 'z')), 'its own region').toBe(false)
+    expect(accepted.overlaps(region(3, 'c', 'f')), 'an overlapping region').toBe(true)
+    expect(accepted.overlaps(region(3, 'd', 'f')), 'an adjacent region').toBe(false)
+
+    accepted.dropPending(2)
+    expect(accepted.overlaps({ ...region(3), startKey: emptyBytes })).toBe(false)
   })
 })

@@ -2,10 +2,11 @@ import { type KeyChange, NoSpaceError } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
 import { DiskSpaceGuard, prepareRegions, RaftKv } from '../src/index.ts'
-import { openSingleStore, wholeRegion } from './store-fixture.ts'
+import { anyStoreOptions, openSingleStore, wholeRegion } from './store-fixture.ts'
 
 const context = { regionId: 1 }
-const one = (value: number) =>
+/** Sets the key that `read` reads. */
+const put = (value: number) =>
   ({ type: 'put', cf: 'default', key: Uint8Array.of(1), value: Uint8Array.of(value) }) as const
 
 /** A store whose engine can be made to block or fail writes. */
@@ -45,7 +46,7 @@ async function startStore() {
 async function startWithUnappliedWrite() {
   const started = await startStore()
   started.held.isHolding = true
-  await started.kv.write(context, [one(1)])
+  await started.kv.write(context, [put(1)])
   return started
 }
 
@@ -73,7 +74,7 @@ describe('a write', () => {
     await reading
     held.isHolding = true
     const responses: string[] = []
-    const writing = kv.write(context, [one(2)]).then(() => responses.push('written'))
+    const writing = kv.write(context, [put(2)]).then(() => responses.push('written'))
     await soon()
     expect(responses).toEqual([])
     // Every acknowledged write is in the engine.
@@ -87,7 +88,7 @@ describe('a write', () => {
   it('delays a later read, which does not wait for subsequent writes', async () => {
     const { store, kv, read, held, release } = await startWithUnappliedWrite()
     const reading = read()
-    const writing = kv.write(context, [one(2)])
+    const writing = kv.write(context, [put(2)])
     await soon()
     // Release only the first batch: the second one blocks again.
     held.waiting.shift()!()
@@ -112,14 +113,15 @@ describe('a write', () => {
   it('is acknowledged early only up to a bounded backlog', async () => {
     const { store, kv, held, release } = await startStore()
     held.isHolding = true
-    const size = 1000
-    const big = { type: 'put', cf: 'default', key: Uint8Array.of(2), value: new Uint8Array(size) } as const
+    const { maxApplyBatchBytes } = anyStoreOptions({ storeId: 1 })
+    const valueBytes = 1000
+    const big = { type: 'put', cf: 'default', key: Uint8Array.of(2), value: new Uint8Array(valueBytes) } as const
     let ackedCount = 0
     const writes = Array.from({ length: 300 }, () => kv.write(context, [big]).then(() => ackedCount++))
     await soon()
-    // One batch in flight and one staged, of 64 KiB each.
+    // At least one batch, which holds about 60 writes, and at most one in flight and one staged.
     expect(ackedCount).toBeGreaterThan(60)
-    expect(ackedCount * size).toBeLessThan(3 * 64 * 1024)
+    expect(ackedCount * valueBytes).toBeLessThan(3 * maxApplyBatchBytes)
     release()
     await Promise.all(writes)
     await store.close()
@@ -127,10 +129,10 @@ describe('a write', () => {
 
   it('that the engine failed to apply makes reads fail instead of returning stale data', async () => {
     const { store, kv, read, held, release } = await startStore()
-    await kv.write(context, [one(1)])
+    await kv.write(context, [put(1)])
     await store.awaitApplied()
     held.isHolding = true
-    await kv.write(context, [one(2)])
+    await kv.write(context, [put(2)])
     held.failure = new NoSpaceError('/db')
     release()
     await store.awaitApplied()

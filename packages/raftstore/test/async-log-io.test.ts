@@ -38,16 +38,17 @@ async function startCluster(storeCount: number, storeIoPoolSize: number) {
 
 describe('a leader whose log write is blocked', () => {
   it.each([
-    ['replicates later proposals', 1, 2],
-    ['holds back later proposals', 0, 1],
-  ])('%s with storeIoPoolSize %i', async (_, poolSize, replicatedCount) => {
+    { behavior: 'replicates later proposals', poolSize: 1, replicatedCount: 2 },
+    { behavior: 'holds back later proposals', poolSize: 0, replicatedCount: 1 },
+  ])('$behavior with storeIoPoolSize $poolSize', async ({ poolSize, replicatedCount }) => {
     const { leaderLog, followerLogs, block, release, put, acknowledged } = await startCluster(3, poolSize)
     const lastIndex = leaderLog.lastIndex(1)!
-    const newEntryCounts = () => [leaderLog, ...followerLogs].map((log) => log.lastIndex(1)! - lastIndex)
+    const newEntryCount = (log: RaftLogEngine) => log.lastIndex(1)! - lastIndex
     block(leaderLog)
     await put('a')
     await put('b')
-    expect(newEntryCounts()).toEqual([0, replicatedCount, replicatedCount])
+    expect(newEntryCount(leaderLog)).toBe(0)
+    expect(followerLogs.map(newEntryCount)).toEqual([replicatedCount, replicatedCount])
     await release()
     expect(acknowledged).toEqual(['a', 'b'])
   })
@@ -55,12 +56,13 @@ describe('a leader whose log write is blocked', () => {
 
 describe.each([0, 1])('with storeIoPoolSize %i, a write is not acknowledged', (poolSize) => {
   it.each([
-    ['before it is durable on a sole voter', 1, [0]],
-    ['while it is durable only on a follower', 3, [0, 1]],
-    ['while it is durable only on the leader', 3, [1, 2]],
-  ])('%s', async (_, storeCount, blocked) => {
+    ['before it is durable on a sole voter', { storeCount: 1, blocksLeader: true, blockedFollowerCount: 0 }],
+    ['while it is durable only on a follower', { storeCount: 3, blocksLeader: true, blockedFollowerCount: 1 }],
+    ['while it is durable only on the leader', { storeCount: 3, blocksLeader: false, blockedFollowerCount: 2 }],
+  ])('%s', async (_, { storeCount, blocksLeader, blockedFollowerCount }) => {
     const { leaderLog, followerLogs, block, release, put, acknowledged } = await startCluster(storeCount, poolSize)
-    for (const at of blocked) block([leaderLog, ...followerLogs][at]!)
+    if (blocksLeader) block(leaderLog)
+    for (const log of followerLogs.slice(0, blockedFollowerCount)) block(log)
     await put('a')
     expect(acknowledged).toEqual([])
     await release()
@@ -83,6 +85,6 @@ it('reports no part of a split batch as durable before that part is synced', asy
   for (const regionId of [1, 2, 3])
     writer.add([{ type: 'append', regionId, firstIndex: 1, entries }], () => wasSynced.push(synced.includes(regionId)))
   await writer.drained()
-  expect(write.mock.calls.length).toBeGreaterThan(1)
+  expect(write.mock.calls.length, 'parts of the batch').toBeGreaterThan(1)
   expect(wasSynced).toEqual([true, true, true])
 })

@@ -74,7 +74,8 @@ describe('a message is dropped', () => {
     await Promise.resolve()
     await Promise.resolve()
     expect(store.droppedMessageCount).toBe(3)
-    expect([replica.isLeader, replica.term]).toEqual([true, term])
+    expect(replica.isLeader).toBe(true)
+    expect(replica.term).toBe(term)
     await store.close()
   })
 
@@ -93,7 +94,8 @@ describe('a message is dropped', () => {
       )
     }
     await flushPromises()
-    expect([failure, store.replicas.get(1)!.isLeader]).toEqual([undefined, true])
+    expect(failure).toBeUndefined()
+    expect(store.replicas.get(1)!.isLeader).toBe(true)
     await store.close()
   })
 

@@ -8,9 +8,12 @@ import { ReplicaTable } from '../src/store/replica-table.ts'
 import { wholeRegion } from './store-fixture.ts'
 
 const region = wholeRegion([{ id: 101, storeId: 1, role: 'voter' }])
-const raw = Uint8Array.of(0)
+/** The contexts of ComputeHash that select a method. Only the first is supported. */
+const rawMethod = Uint8Array.of(0)
+const otherMethod = Uint8Array.of(1)
 // The CRC-32 of a region without data and without a stored state, computed by zlib.
 const emptyHash = Uint8Array.of(0x2f, 0x22, 0xd4, 0xf8)
+const wrongHash = Uint8Array.of(1, 2, 3, 4)
 
 function startCheck(engine: KvEngine = createMemoryEngine()) {
   const clock = simulatedClock()
@@ -30,10 +33,10 @@ function startCheck(engine: KvEngine = createMemoryEngine()) {
 
 describe("the leader's hash", () => {
   it('is compared with the local hash, whichever arrives first', async () => {
-    for (const isLate of [false, true]) {
+    for (const isLocalHashFirst of [false, true]) {
       const { check, clock, failures } = startCheck()
-      check.compute(region, 7, raw)
-      if (isLate) await clock.advance(100)
+      check.compute(region, 7, rawMethod)
+      if (isLocalHashFirst) await clock.advance(100)
       check.verify(region.id, 7, emptyHash)
       await clock.advance(100)
       expect(failures).toEqual([])
@@ -43,11 +46,11 @@ describe("the leader's hash", () => {
   })
 
   it('stops the store on a mismatch, whichever arrives first', async () => {
-    for (const isLate of [false, true]) {
+    for (const isLocalHashFirst of [false, true]) {
       const { check, clock, failures } = startCheck()
-      check.compute(region, 7, raw)
-      if (isLate) await clock.advance(100)
-      check.verify(region.id, 7, Uint8Array.of(1, 2, 3, 4))
+      check.compute(region, 7, rawMethod)
+      if (isLocalHashFirst) await clock.advance(100)
+      check.verify(region.id, 7, wrongHash)
       await clock.advance(100)
       expect(failures).toHaveLength(1)
       expect(failures[0]).toHaveProperty('code', 'RAFTSTORE_INCONSISTENT_REPLICA')
@@ -58,14 +61,17 @@ describe("the leader's hash", () => {
 
   it('is ignored if it is for another index, another method, or a removed replica', async () => {
     const { check, clock, failures } = startCheck()
-    check.compute(region, 7, raw)
-    check.verify(region.id, 6, Uint8Array.of(1, 2, 3, 4))
+    check.compute(region, 7, rawMethod)
+    check.verify(region.id, 6, wrongHash)
     await clock.advance(100)
-    check.compute(region, 8, Uint8Array.of(1))
-    check.verify(region.id, 8, Uint8Array.of(1, 2, 3, 4))
-    check.compute(region, 9, raw)
+
+    check.compute(region, 8, otherMethod)
+    check.verify(region.id, 8, wrongHash)
+
+    check.compute(region, 9, rawMethod)
     check.onReplicaRemoved(region.id)
-    check.verify(region.id, 9, Uint8Array.of(1, 2, 3, 4))
+    check.verify(region.id, 9, wrongHash)
+
     await clock.advance(100)
     expect(failures).toEqual([])
     expect(check.passedCount).toBe(0)
@@ -94,8 +100,8 @@ describe('closing the consistency check', () => {
       })
     }
     const { check, clock, failures } = startCheck({ ...engine, snapshot } as KvEngine)
-    check.compute(region, 7, raw)
-    check.compute(region, 8, raw)
+    check.compute(region, 7, rawMethod)
+    check.compute(region, 8, rawMethod)
     const closed = check.close()
     await clock.settle(closed, 1000)
     expect(heldCount).toBe(0)

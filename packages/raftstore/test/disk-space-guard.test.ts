@@ -3,9 +3,10 @@ import { expect, it } from 'vitest'
 import { DiskSpaceGuard, writeKindOf } from '../src/disk-space-guard.ts'
 
 const [key, value] = [Uint8Array.of(1), Uint8Array.of(2)]
+const reserveBytes = 1000
 
 function guardWith(availableBytes: number, engineBytes = 0): DiskSpaceGuard {
-  const guard = new DiskSpaceGuard({ reserveBytes: 1000, writeAmplification: 1 })
+  const guard = new DiskSpaceGuard({ reserveBytes, writeAmplification: 1 })
   guard.report(availableBytes, engineBytes)
   return guard
 }
@@ -16,42 +17,50 @@ it('classifies writes by their changes, unless the command says what they do', (
     { type: 'put', cf: 'write', key, value },
     { type: 'delete', cf: 'lock', key },
   ]
-  expect(writeKindOf([{ type: 'put', cf: 'default', key, value }], undefined)).toBe('data')
-  expect(writeKindOf([lock], undefined)).toBe('data')
-  expect(writeKindOf([lock], false)).toBe('deletion')
-  expect(writeKindOf(commit, undefined)).toBe('cleanup')
-  expect(writeKindOf(commit, true)).toBe('data')
-  expect(writeKindOf([{ type: 'delete-range', cf: 'default', start: key, end: value }], undefined)).toBe('cleanup')
+  const kindOf = (changes: Modify[], command: { addsData?: boolean } = {}) => writeKindOf(changes, command.addsData)
+  expect(kindOf([{ type: 'put', cf: 'default', key, value }])).toBe('data')
+  expect(kindOf([lock])).toBe('data')
+  expect(kindOf([lock], { addsData: false })).toBe('deletion')
+  expect(kindOf(commit)).toBe('cleanup')
+  expect(kindOf(commit, { addsData: true })).toBe('data')
+  expect(kindOf([{ type: 'delete-range', cf: 'default', start: key, end: value }])).toBe('cleanup')
 })
 
 it('below the reserve, new data is rejected but writes that finish transactions or free space pass', () => {
-  const guard = guardWith(999)
+  const guard = guardWith(reserveBytes - 1)
   expect(guard.rejectionReason('data', 1)).toMatch(/storage.reserve-space/)
   expect(guard.rejectionReason('deletion', 1)).toBeUndefined()
   expect(guard.rejectionReason('cleanup', 1)).toBeUndefined()
-  guard.report(1000)
+  guard.report(reserveBytes)
   expect(guard.rejectionReason('data', 1)).toBeUndefined()
 })
 
 it('the space for flushes and compactions comes on top of the reserve', () => {
-  expect(guardWith(1499, 500).rejectionReason('data', 1)).toMatch(/plus 500 for flushes and compactions/)
-  expect(guardWith(1500, 500).isLow).toBe(false)
+  const engineBytes = 500
+  const thresholdBytes = reserveBytes + engineBytes
+  expect(guardWith(thresholdBytes - 1, engineBytes).rejectionReason('data', 1)).toMatch(
+    /plus 500 for flushes and compactions/,
+  )
+  expect(guardWith(thresholdBytes, engineBytes).isLow).toBe(false)
 })
 
 it('every copy of the bytes written between two reports is counted', () => {
-  const guard = new DiskSpaceGuard({ reserveBytes: 1000 })
-  guard.report(2000)
-  guard.recordWrite(333)
+  const copyCount = 3
+  const spareBytes = 1000
+  const guard = new DiskSpaceGuard({ reserveBytes })
+  guard.report(reserveBytes + spareBytes)
+  guard.recordWrite(Math.floor(spareBytes / copyCount))
   expect(guard.isLow).toBe(false)
   guard.recordWrite(1)
   expect(guard.isLow).toBe(true)
-  guard.report(1700)
-  expect(guard.isLow).toBe(false)
+  guard.report(reserveBytes + 700)
+  expect(guard.isLow, 'after a report has replaced the estimate').toBe(false)
 })
 
 it('deletions stop at half of the reserve, and entries from leaders at three quarters', () => {
-  const guard = guardWith(5999, 5000)
-  guard.recordWrite(500)
+  const engineBytes = 5000
+  const guard = guardWith(engineBytes + reserveBytes - 1, engineBytes)
+  guard.recordWrite(reserveBytes / 2)
   expect(guard.usage).toBe('almost-full')
 
   guard.recordWrite(1)
@@ -59,31 +68,34 @@ it('deletions stop at half of the reserve, and entries from leaders at three qua
   expect(guard.rejectionReason('cleanup', 1)).toBeUndefined()
   expect(guard.acceptsEntries).toBe(true)
 
-  guard.recordWrite(250)
+  guard.recordWrite(reserveBytes / 4)
   expect(guard.acceptsEntries).toBe(false)
-  guard.report(5900, 5000)
+  guard.report(engineBytes + 0.9 * reserveBytes, engineBytes)
   expect(guard.usage, 'after the extra copies are gone').toBe('almost-full')
 })
 
 it("deletions stop when the engine's files have grown by a third of the reserve, even if the log has shrunk as much", () => {
-  const guard = new DiskSpaceGuard({ reserveBytes: 1000 })
-  guard.report(5999, 5000)
-  guard.recordWrite(400)
-  guard.report(5999, 5300)
+  const engineBytes = 5000
+  const availableBytes = engineBytes + reserveBytes - 1
+  const guard = new DiskSpaceGuard({ reserveBytes })
+  guard.report(availableBytes, engineBytes)
+  guard.recordWrite(0.4 * reserveBytes)
+  guard.report(availableBytes, engineBytes + 0.3 * reserveBytes)
   expect(guard.usage).toBe('almost-full')
 
-  guard.report(5999, 5400)
-  expect([guard.usage, guard.acceptsEntries]).toEqual(['already-full', true])
+  guard.report(availableBytes, engineBytes + 0.4 * reserveBytes)
+  expect(guard.usage).toBe('already-full')
+  expect(guard.acceptsEntries).toBe(true)
 })
 
 it('reclaims the extra copies of earlier deletions before it rejects one', async () => {
-  const guard = new DiskSpaceGuard({ reserveBytes: 1000, writeAmplification: 1 })
-  const reclaimed = [600, 590]
-  guard.setReclaimer(async () => guard.report(reclaimed.shift()!))
-  guard.report(999)
+  const guard = guardWith(reserveBytes - 1)
+  const availableAfterReclaims = [600, 590]
+  guard.setReclaimer(async () => guard.report(availableAfterReclaims.shift()!))
   guard.recordWrite(450)
   await guard.reclaim()
 
+  // This leaves 480 bytes, less than half of the reserve, until the second reclaim.
   guard.recordWrite(120)
   expect(guard.usage).toBe('already-full')
   expect(guard.mustReclaimBefore('cleanup')).toBe(false)
@@ -93,10 +105,9 @@ it('reclaims the extra copies of earlier deletions before it rejects one', async
 })
 
 it('rejects deletions at once after a reclaim has freed too little, although commits continue', async () => {
-  const guard = new DiskSpaceGuard({ reserveBytes: 1000, writeAmplification: 1 })
-  guard.setReclaimer(async () => guard.report(400))
-  guard.report(999)
-  guard.recordWrite(600)
+  const guard = guardWith(reserveBytes - 1)
+  guard.setReclaimer(async () => guard.report(0.4 * reserveBytes))
+  guard.recordWrite(0.6 * reserveBytes)
   await guard.reclaim()
 
   guard.recordWrite(1)
@@ -105,16 +116,17 @@ it('rejects deletions at once after a reclaim has freed too little, although com
 })
 
 it('deletions get half of what another program has left of the reserve', () => {
-  const guard = guardWith(900)
-  guard.report(100)
-  expect(guard.rejectionReason('deletion', 10)).toBeUndefined()
-  expect(guard.rejectionReason('deletion', 100)).toMatch(/fewer keys at a time/)
-  guard.recordWrite(51)
+  const leftBytes = 100
+  const guard = guardWith(0.9 * reserveBytes)
+  guard.report(leftBytes)
+  expect(guard.rejectionReason('deletion', leftBytes / 10)).toBeUndefined()
+  expect(guard.rejectionReason('deletion', leftBytes)).toMatch(/fewer keys at a time/)
+  guard.recordWrite(leftBytes / 2 + 1)
   expect(guard.usage).toBe('already-full')
 })
 
 it('a deletion waits while the copies of earlier ones are reclaimed', async () => {
-  const guard = guardWith(999)
+  const guard = guardWith(reserveBytes - 1)
   let finishReclaim = () => {}
   guard.setReclaimer(
     () =>
@@ -122,10 +134,11 @@ it('a deletion waits while the copies of earlier ones are reclaimed', async () =
         finishReclaim = resolve
       }),
   )
-  guard.recordWrite(200)
+  // A reclaim starts when writes have used a quarter of the reserve.
+  guard.recordWrite(0.2 * reserveBytes)
   expect(guard.mustReclaimBefore('deletion')).toBe(false)
 
-  guard.recordWrite(100)
+  guard.recordWrite(0.1 * reserveBytes)
   expect(guard.mustReclaimBefore('deletion')).toBe(true)
   const reclaimed = guard.reclaim()
   finishReclaim()

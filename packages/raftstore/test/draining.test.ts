@@ -33,10 +33,12 @@ function watched(promise: Promise<void>): { isDone: boolean } {
   return state
 }
 
-function getMergeCandidate(id: number): ApplyDelegate {
+const initialIndex = 5
+
+function newDelegate(id: number): ApplyDelegate {
   const epoch = { confVer: 1, version: 1 }
   const region: Region = { id, startKey: new Uint8Array(0), endKey: new Uint8Array(0), epoch, peers: [] }
-  const position = { index: 5, term: 5 }
+  const position = { index: initialIndex, term: 5 }
   const state = { region, progress: { applied: position, truncated: position }, merging: undefined }
   return { state, isMerged: false, onStaged: () => {}, getProposedCommand: () => undefined, onApplied: () => {} }
 }
@@ -78,7 +80,7 @@ function heldLoop(pacer = { waitMs: 0, charge() {}, onApplied() {} }) {
 
 it('applied() resolves although starting a full batch stages further entries', async () => {
   const { calls, loop, add } = heldLoop()
-  const target = getMergeCandidate(1)
+  const target = newDelegate(1)
   add(target)
   add(target)
   const applied = loop.waitApplied()
@@ -89,24 +91,30 @@ it('applied() resolves although starting a full batch stages further entries', a
 
 it('draining the apply loop for one region finishes while another is written continuously', async () => {
   const { calls, loop, add } = heldLoop()
-  const [leaving, busy, idle] = [getMergeCandidate(1), getMergeCandidate(2), getMergeCandidate(3)]
+  const [leaving, busy, idle] = [newDelegate(1), newDelegate(2), newDelegate(3)]
   const write = (target: ApplyDelegate) => {
     add(target)
     loop.flush()
   }
   write(leaving)
   write(busy)
-  const drained = watched(loop.drained(leaving))
-  const all = watched(loop.drained())
-  const ofIdle = watched(loop.drained(idle))
+  const drainOfLeaving = watched(loop.drained(leaving))
+  const drainOfAll = watched(loop.drained())
+  const drainOfIdle = watched(loop.drained(idle))
   await settled()
-  expect([drained.isDone, all.isDone, ofIdle.isDone]).toEqual([false, false, true])
+  expect(drainOfLeaving.isDone).toBe(false)
+  expect(drainOfAll.isDone).toBe(false)
+  expect(drainOfIdle.isDone).toBe(true)
+
   write(busy)
   await calls.finishOldest()
-  expect([drained.isDone, all.isDone]).toEqual([true, false])
+  expect(drainOfLeaving.isDone).toBe(true)
+  expect(drainOfAll.isDone).toBe(false)
+
+  // A drain waits only for the writes that preceded it.
   write(busy)
   await calls.finishOldest()
-  expect(all.isDone).toBe(true)
+  expect(drainOfAll.isDone).toBe(true)
 })
 
 it('draining the log writer for one region finishes while another is written continuously', async () => {
@@ -121,18 +129,25 @@ it('draining the log writer for one region finishes while another is written con
     writer.add([{ type: 'compact', regionId, index: 1 }], () => {})
     writer.flush()
   }
-  write(1)
-  write(2)
-  const drained = watched(writer.drained(1))
-  const all = watched(writer.drained())
-  const ofIdle = watched(writer.drained(3))
+  const [leaving, busy, idle] = [1, 2, 3]
+  write(leaving)
+  write(busy)
+  const drainOfLeaving = watched(writer.drained(leaving))
+  const drainOfAll = watched(writer.drained())
+  const drainOfIdle = watched(writer.drained(idle))
   await settled()
-  expect([drained.isDone, all.isDone, ofIdle.isDone]).toEqual([false, false, true])
+  expect(drainOfLeaving.isDone).toBe(false)
+  expect(drainOfAll.isDone).toBe(false)
+  expect(drainOfIdle.isDone).toBe(true)
+
   await calls.finishOldest()
-  write(2)
-  expect([drained.isDone, all.isDone]).toEqual([true, false])
+  write(busy)
+  expect(drainOfLeaving.isDone).toBe(true)
+  expect(drainOfAll.isDone).toBe(false)
+
+  // A drain waits only for the writes that preceded it.
   await calls.finishOldest()
-  expect(all.isDone).toBe(true)
+  expect(drainOfAll.isDone).toBe(true)
 })
 
 it('paced regions queue in constant time, and draining one does not release the others', async () => {
@@ -145,12 +160,12 @@ it('paced regions queue in constant time, and draining one does not release the 
     charge() {},
     onApplied() {},
   })
-  const targets = Array.from({ length: 100 }, (_, index) => getMergeCandidate(index + 1))
+  const targets = Array.from({ length: 100 }, (_, index) => newDelegate(index + 1))
   for (const target of targets) add(target)
   expect(checkCount).toBeLessThan(3 * targets.length)
 
   const drained = loop.drained(targets[50])
   await calls.finishOldest()
   await drained
-  expect(targets.filter(({ state }) => state.progress.applied.index > 5)).toEqual([targets[50]])
+  expect(targets.filter(({ state }) => state.progress.applied.index > initialIndex)).toEqual([targets[50]])
 })

@@ -25,15 +25,16 @@ const entry: fc.Arbitrary<Entry> = fc.record({
   ),
   context: fc.oneof(fc.constant(noBytes), fc.uint8Array({ maxLength: 3 })),
 })
-const plain = (one: Entry) => eraftpb.Entry.encode(entryToProto(one))
+/** The encoding by the generated protobuf code. */
+const referenceEncoding = (one: Entry) => eraftpb.Entry.encode(entryToProto(one))
 
 it('an entry has the same encoding wherever it comes from', () => {
   fc.assert(
     fc.property(entry, (one) => {
-      expect(encodeEntry(one)).toEqual(plain(one))
-      expect(encodeEntry(decodeEntry(plain(one)))).toEqual(plain(one))
-      const moved = { ...decodeEntry(plain(one)), index: one.index - 1 }
-      expect(encodeEntry(moved)).toEqual(plain(moved))
+      expect(encodeEntry(one)).toEqual(referenceEncoding(one))
+      expect(encodeEntry(decodeEntry(referenceEncoding(one)))).toEqual(referenceEncoding(one))
+      const moved = { ...decodeEntry(referenceEncoding(one)), index: one.index - 1 }
+      expect(encodeEntry(moved)).toEqual(referenceEncoding(moved))
     }),
   )
 })
@@ -51,7 +52,7 @@ it('the data of a write is not copied again for the log, by the leader or by a f
   const [received] = decodePeerMessage(bytes).message.entries
   for (const one of [proposed, received!]) {
     const record = encodeEntry(one)
-    expect(record).toEqual(plain(proposed))
+    expect(record).toEqual(referenceEncoding(proposed))
     expect(record.buffer).toBe(one.data.buffer)
   }
 })

@@ -64,12 +64,12 @@ it('lets a store fail only when a quorum suspects it', () => {
 
 it('does not count a voter that could not persist its vote', () => {
   receive(3, { state: 'stalled' })
-  expect(detector.hasFailed(3, region)).toBe(true)
+  expect(detector.hasFailed(3, region), 'stores 1 and 2 can vote').toBe(true)
   receive(2, { state: 'stalled' })
-  expect(detector.hasFailed(3, region)).toBe(false)
+  expect(detector.hasFailed(3, region), 'store 2 is stalled too').toBe(false)
   receive(2)
   detector.report('stalled')
-  expect(detector.hasFailed(3, region)).toBe(false)
+  expect(detector.hasFailed(3, region), 'this store is stalled too').toBe(false)
 })
 
 it('after its own pause, ignores the reports that call it silent unless they go on', () => {

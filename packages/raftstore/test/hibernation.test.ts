@@ -32,47 +32,54 @@ describe('a follower may hibernate', () => {
 })
 
 describe('hibernation', () => {
-  const tickIdle = (hibernation: HibernateState, count: number) =>
-    Array.from({ length: count }, () => hibernation.tickIdle(false, () => true))
+  const staleCheckTicks = 5
+  const newState = ({ electionTicks = 3, isEnabled = true } = {}) =>
+    new HibernateState({ isEnabled, staleCheckTicks }, electionTicks)
+  /** Returns for each tick whether the leader asks its peers to hibernate. */
+  const tickIdle = (hibernation: HibernateState, count: number, { isSending = false } = {}) =>
+    Array.from({ length: count }, () => hibernation.tickIdle(isSending, () => true))
+  /** Delivers the response of peer 2 or 3. Returns true if the region then hibernates. */
+  const agree = (hibernation: HibernateState, peerId: number) => hibernation.onHibernateResponse(peerId, [2, 3])
 
   it('is requested after an idle election timeout', () => {
-    const hibernation = new HibernateState({ isEnabled: true, staleCheckTicks: 5 }, 3)
+    const hibernation = newState({ electionTicks: 3 })
     expect(tickIdle(hibernation, 2)).toEqual([false, false])
     hibernation.onActivity()
-    expect(tickIdle(hibernation, 3)).toEqual([false, false, true])
-    expect(hibernation.tickIdle(true, () => true)).toBe(false)
-    expect(tickIdle(new HibernateState({ isEnabled: false, staleCheckTicks: 5 }, 3), 9)).not.toContain(true)
+    expect(tickIdle(hibernation, 3), 'activity restarts the timeout').toEqual([false, false, true])
+    expect(tickIdle(hibernation, 1, { isSending: true })).toEqual([false])
+    expect(tickIdle(newState({ isEnabled: false }), 9)).not.toContain(true)
   })
 
   it('begins when all peers agree to the same request', () => {
-    const hibernation = new HibernateState({ isEnabled: true, staleCheckTicks: 5 }, 1)
+    const hibernation = newState({ electionTicks: 1 })
     tickIdle(hibernation, 1)
-    expect(hibernation.onHibernateResponse(2, [2, 3])).toBe(false)
+    expect(agree(hibernation, 2)).toBe(false)
+
     tickIdle(hibernation, 1)
-    expect(hibernation.onHibernateResponse(3, [2, 3])).toBe(false)
-    expect(hibernation.onHibernateResponse(2, [2, 3])).toBe(true)
+    expect(agree(hibernation, 3), 'peer 2 has agreed only to the previous request').toBe(false)
+    expect(agree(hibernation, 2)).toBe(true)
   })
 
   it.each([
     ['a request', (hibernation: HibernateState) => hibernation.onActivity()],
     ['a heartbeat', (hibernation: HibernateState) => hibernation.onHeartbeatSent()],
   ])('does not begin when %s occurs between the request and the last response', (_, disturb) => {
-    const hibernation = new HibernateState({ isEnabled: true, staleCheckTicks: 5 }, 1)
+    const hibernation = newState({ electionTicks: 1 })
     tickIdle(hibernation, 1)
-    expect(hibernation.onHibernateResponse(2, [2, 3])).toBe(false)
+    expect(agree(hibernation, 2)).toBe(false)
     disturb(hibernation)
-    expect(hibernation.onHibernateResponse(3, [2, 3])).toBe(false)
+    expect(agree(hibernation, 3)).toBe(false)
   })
 
   it('ends after one stale check interval for a leader, and after two for a follower', () => {
-    for (const [isLeader, ticks] of [
-      [true, 5],
-      [false, 10],
-    ] as const) {
-      const hibernation = new HibernateState({ isEnabled: true, staleCheckTicks: 5 }, 3)
+    for (const { isLeader, ticks } of [
+      { isLeader: true, ticks: staleCheckTicks },
+      { isLeader: false, ticks: 2 * staleCheckTicks },
+    ]) {
+      const hibernation = newState()
       hibernation.hibernate()
       for (let tick = 1; tick < ticks; tick++) expect(hibernation.tickHibernating(isLeader)).toBe(false)
-      expect(hibernation.tickHibernating(isLeader)).toBe(true)
+      expect(hibernation.tickHibernating(isLeader), 'wakes up').toBe(true)
       expect(hibernation.isHibernating).toBe(false)
     }
   })

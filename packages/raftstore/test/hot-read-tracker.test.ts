@@ -5,17 +5,22 @@ const replica = (regionId: number, bytesRead: number, keysRead: number) => ({ re
 
 it('returns the regions above the read thresholds since the last call, hottest first', () => {
   const hotReads = new HotReadTracker()
-  const [cold, large, many] = [replica(1, 1000, 10), replica(2, 100_000, 10), replica(3, 200_000, 2000)]
-  const all = [cold, large, many]
-  expect(hotReads.take(all)).toEqual([replica(3, 200_000, 2000), replica(2, 100_000, 10)])
-  expect(hotReads.take(all)).toEqual([])
-  Object.assign(large, replica(2, 190_000, 12))
-  expect(hotReads.take(all)).toEqual([replica(2, 90_000, 2)])
+  // The thresholds are 80 KiB or 1280 keys.
+  const cold = { regionId: 1, bytesRead: 1000, keysRead: 10 }
+  const hot = { regionId: 2, bytesRead: 100_000, keysRead: 10 }
+  const hottest = { regionId: 3, bytesRead: 200_000, keysRead: 2000 }
+  const all = [cold, hot, hottest]
+  expect(hotReads.take(all)).toEqual([hottest, hot])
+  expect(hotReads.take(all), 'without new reads').toEqual([])
+
+  hot.bytesRead += 90_000
+  hot.keysRead += 2
+  expect(hotReads.take(all)).toEqual([{ regionId: 2, bytesRead: 90_000, keysRead: 2 }])
 })
 
 it('returns at most 1000 regions', () => {
   const all = Array.from({ length: 1500 }, (_, at) => replica(at + 1, 1_000_000 + at, 1))
   const found = new HotReadTracker().take(all)
   expect(found).toHaveLength(1000)
-  expect(found[0]!.regionId).toBe(1500)
+  expect(found[0]!.regionId, 'the hottest region').toBe(1500)
 })

@@ -4,6 +4,9 @@ import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { LogPurger } from '../src/store/log-purger.ts'
 
+const intervalMs = 100
+
+/** `events` gets each list of regions that need a log compaction, and each error that stops the store. */
 function startPurger(purge: () => Promise<RegionId[]>) {
   const clock = simulatedClock()
   const events: unknown[] = []
@@ -14,7 +17,7 @@ function startPurger(purge: () => Promise<RegionId[]>) {
       onCompactionNeeded: (regions) => events.push(regions),
       onFailed: (error) => events.push(error),
     },
-    { intervalMs: 100 },
+    { intervalMs },
   )
   purger.start()
   return { clock, events, purger }
@@ -23,12 +26,14 @@ function startPurger(purge: () => Promise<RegionId[]>) {
 describe('purging the log', () => {
   it('runs every interval, and reports the regions that block it', async () => {
     let rounds = 0
-    const { clock, events, purger } = startPurger(async () => (rounds++ === 0 ? [7] : []))
-    await clock.advance(350)
+    const blockingRegions = [7]
+    const { clock, events, purger } = startPurger(async () => (rounds++ === 0 ? blockingRegions : []))
+    await clock.advance(3.5 * intervalMs)
     expect(rounds).toBe(3)
-    expect(events).toEqual([[7]])
+    expect(events).toEqual([blockingRegions])
+
     purger.close()
-    await clock.advance(1000)
+    await clock.advance(10 * intervalMs)
     expect(rounds).toBe(3)
     clock.assertIdle()
   })
@@ -39,9 +44,9 @@ describe('purging the log', () => {
     const { clock, events, purger } = startPurger(async () => {
       throw rounds++ === 0 ? new NoSpaceError('/raft') : broken
     })
-    await clock.advance(100)
+    await clock.advance(intervalMs)
     expect(events).toEqual([])
-    await clock.advance(100)
+    await clock.advance(intervalMs)
     expect(events).toEqual([broken])
     purger.close()
   })

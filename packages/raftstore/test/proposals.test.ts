@@ -43,11 +43,14 @@ describe('proposals of a leader that was deposed', () => {
   it('stay pending when it leads again with a shorter log, because a third peer may still have them and win', () => {
     for (const index of [7, 8]) propose(index, 5)
     propose(7, 7)
-    expect([outcomes, proposals.count]).toEqual([{}, 3])
+    expect(outcomes).toEqual({})
+    expect(proposals.count).toBe(3)
+
     apply(7, 5)
     expect(outcomes).toEqual({ '7@5': 'written', '7@7': lost })
     apply(8, 5)
-    expect([outcomes['8@5'], proposals.count]).toEqual(['written', 0])
+    expect(outcomes['8@5']).toBe('written')
+    expect(proposals.count).toBe(0)
   })
 
   it('are lost when it leads again and its new entry is applied in their place', () => {

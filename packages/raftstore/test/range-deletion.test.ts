@@ -9,8 +9,11 @@ const put = (byte: number): Modify => ({ type: 'put', cf: 'default', key: key(by
 const deleteRange: Modify = { type: 'delete-range', cf: 'default', start: key(1), end: key(5) }
 const [left, right] = [{ regionId: 1 }, { regionId: 2 }]
 
-/** Two regions that meet at key 5, on an engine whose range deletions wait for `finish` and let other writes pass. */
-async function start() {
+/**
+ * Two regions that meet at key 5. The left one has the keys 1 and 2, and has begun to delete its range. That deletion
+ * waits for `finish`, while the engine lets other writes pass.
+ */
+async function startWithPendingDeletion() {
   const [engine, logEngine] = [createMemoryEngine(), createMemoryRaftLog()]
   await prepareRegions(engine, [
     { ...wholeRegion([{ id: 3, storeId: 1, role: 'voter' }]), endKey: key(5) },
@@ -49,7 +52,7 @@ async function start() {
 }
 
 it('lets other regions write and read meanwhile, and keeps the order within its own region', async () => {
-  const { store, kv, read, deleted, finish } = await start()
+  const { store, kv, read, deleted, finish } = await startWithPendingDeletion()
   const later = kv.write(left, [put(2)])
   await kv.write(right, [put(7)])
   expect(await read(right, 7)).toEqual([7])
@@ -61,19 +64,20 @@ it('lets other regions write and read meanwhile, and keeps the order within its 
 })
 
 it('is repeated after a restart if it did not finish, although later writes of other regions were applied', async () => {
-  const { store, kv, read, open, deleted, finish } = await start()
+  const { store, kv, read, open, deleted, finish } = await startWithPendingDeletion()
   await kv.write(right, [put(7)])
   await read(right, 7)
   finish(new Error('crashed'))
   await expect(deleted).rejects.toThrow()
   await store.close()
   const restarted = await open()
-  expect([await restarted.read(left, 1, 2), await restarted.read(right, 7)]).toEqual([[undefined, undefined], [7]])
+  expect(await restarted.read(left, 1, 2)).toEqual([undefined, undefined])
+  expect(await restarted.read(right, 7)).toEqual([7])
   await restarted.store.close()
 })
 
 it('is awaited by close', async () => {
-  const { store, deleted, finish } = await start()
+  const { store, deleted, finish } = await startWithPendingDeletion()
   deleted.catch(() => {})
   const closed = store.close()
   await new Promise(setImmediate)

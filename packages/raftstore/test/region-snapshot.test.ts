@@ -51,17 +51,22 @@ it('exposes nothing outside its range to gets or iterators', async () => {
 })
 
 it('reports the read flow once, when it is released', async () => {
-  const counts: (readonly number[])[] = []
-  const snapshot = new RegionSnapshot(engine.snapshot(), region, 6, undefined, (...count) => counts.push(count))
+  const reports: { bytes: number; keys: number }[] = []
+  const snapshot = new RegionSnapshot(engine.snapshot(), region, 6, undefined, (bytes, keys) =>
+    reports.push({ bytes, keys }),
+  )
   await snapshot.get('default', text('b'))
   await snapshot.get('default', text('missing'))
   await snapshot.getMany('default', [text('x'), text('y')])
   const cursor = snapshot.iterate('default')
   for (let found = await cursor.seekToFirst(); found; found = await cursor.next()) {
+    // An entry counts once, however often it is accessed.
     expect([cursor.key, cursor.key, cursor.value]).toHaveLength(3)
   }
   cursor.close()
-  expect(counts).toEqual([])
+  expect(reports).toEqual([])
+
   snapshot.release()
-  expect(counts).toEqual([[8, 4]])
+  // The gets and the iterator have each found `b` and `x`, whose keys and values have one byte each.
+  expect(reports).toEqual([{ bytes: 8, keys: 4 }])
 })

@@ -45,28 +45,45 @@ it('measures a replica again after it was re-added, split, merged or restored fr
   const peer = replica()
   peer.bytesAdded = 400
   stats.recordSize(peer, { sizeBytes: 40, entryCount: 4, keyCount: 4 }, { ...peer })
-  peer.bytesAdded = 410
-  expect([stats.needsScan(peer, limits), stats.take(peer, 1).approximateSizeBytes]).toEqual([false, 50])
-  for (const changed of [replica(), Object.assign(peer, { snapshotEpoch: { confVer: 3, version: 1 } })]) {
-    expect([stats.needsScan(changed, limits), stats.take(changed, 1).approximateSizeBytes]).toEqual([undefined, 0])
+  peer.bytesAdded += 10
+  expect(stats.needsScan(peer, limits)).toBe(false)
+  expect(stats.take(peer, 1).approximateSizeBytes).toBe(40 + 10)
+
+  // Without a valid measurement, `needsScan` is undefined and the size is reported as 0.
+  const readded = replica()
+  const restored = Object.assign(peer, { snapshotEpoch: { confVer: 3, version: 1 } })
+  for (const changed of [readded, restored]) {
+    expect(stats.needsScan(changed, limits)).toBeUndefined()
+    expect(stats.take(changed, 1).approximateSizeBytes).toBe(0)
   }
+
   stats.recordSize(peer, { sizeBytes: 40, entryCount: 4, keyCount: 4 }, { ...peer })
   peer.region = replica(2).region
-  expect(stats.needsScan(peer, limits)).toBeUndefined()
+  expect(stats.needsScan(peer, limits), 'after a split or merge has raised the version').toBeUndefined()
 })
 
-it.each<[string, number, number, Partial<Replica>, boolean]>([
-  ['cannot have reached the maximum', 6000, 80, { bytesAdded: 3999 }, false],
-  ['may have reached the maximum size', 6000, 80, { bytesAdded: 4000 }, true],
-  ['may have reached the maximum key count', 6000, 80, { bytesAdded: 100, keysAdded: 920 }, true],
-  ['is at the maximum, but has hardly changed', 10_000, 80, { bytesAdded: 99 }, false],
-  ['is small and may have doubled', 500, 80, { bytesAdded: 500 }, true],
-  ['is large and may have doubled', 2000, 80, { bytesAdded: 2000 }, false],
-  ['was only estimated', 6000, 0, { bytesAdded: 100 }, true],
-  ['has only had locks written', 6000, 80, { bytesWritten: 9000, keysWritten: 2000 }, false],
-  ['has lost a few keys', 6000, 80, { keysDeleted: 10 }, false],
-  ['has lost many keys', 6000, 80, { keysDeleted: 11 }, true],
-])('decides whether to scan a region that %s', (_, sizeBytes, keyCount, change, expected) => {
+const { diffBytes, maxBytes, maxKeys } = limits
+const measured = { sizeBytes: 6000, keyCount: 80 }
+
+// A region is small below an eighth of `maxBytes`, and an eighth of its keys are many.
+it.each<[string, Partial<typeof measured>, Partial<Replica>, boolean]>([
+  ['cannot have reached the maximum', {}, { bytesAdded: maxBytes - measured.sizeBytes - 1 }, false],
+  ['may have reached the maximum size', {}, { bytesAdded: maxBytes - measured.sizeBytes }, true],
+  [
+    'may have reached the maximum key count',
+    {},
+    { bytesAdded: diffBytes, keysAdded: maxKeys - measured.keyCount },
+    true,
+  ],
+  ['is at the maximum, but has hardly changed', { sizeBytes: maxBytes }, { bytesAdded: diffBytes - 1 }, false],
+  ['is small and may have doubled', { sizeBytes: 500 }, { bytesAdded: 500 }, true],
+  ['is large and may have doubled', { sizeBytes: 2000 }, { bytesAdded: 2000 }, false],
+  ['was only estimated', { keyCount: 0 }, { bytesAdded: diffBytes }, true],
+  ['has only had locks written', {}, { bytesWritten: 9000, keysWritten: 2000 }, false],
+  ['has lost a few keys', {}, { keysDeleted: measured.keyCount / 8 }, false],
+  ['has lost many keys', {}, { keysDeleted: measured.keyCount / 8 + 1 }, true],
+])('decides whether to scan a region that %s', (_, size, change, expected) => {
+  const { sizeBytes, keyCount } = { ...measured, ...size }
   const stats = new RegionStats()
   const peer = replica()
   stats.recordSize(peer, { sizeBytes, entryCount: keyCount, keyCount }, { ...peer })
@@ -79,5 +96,6 @@ it('does not take a scanned region of raw keys for an estimate, and neither does
   stats.recordSize(peer, { sizeBytes: 6000, entryCount: 2000, keyCount: 0 }, { ...peer })
   expect(stats.needsScan(Object.assign(peer, { bytesAdded: 100 }), limits)).toBe(false)
   expect(stats.uncountedBytes(peer)).toBeUndefined()
+  // PD takes a key count of 0 for an estimate.
   expect(stats.take(peer, 1).approximateKeyCount).toBe(1)
 })

@@ -16,7 +16,8 @@ it('a 3 GiB backlog of Raft log entries is written in batches below the size lim
     write: async (changes: readonly RaftLogChange[]) => writes.push(changes),
   } as unknown as RaftLogEngine
   const writer = new LogWriter(engine, { poolSize: 1, clock: simulatedClock() }, { onWritten() {}, onFailed() {} })
-  const entries = new Array(32).fill(new Uint8Array(MiB(1)))
+  const regionMiB = 32
+  const entries = new Array(regionMiB).fill(new Uint8Array(MiB(1)))
   const ids = Array.from({ length: 96 }, (_, at) => at + 1)
   const durable: number[] = []
   const key = Uint8Array.of(1)
@@ -32,9 +33,10 @@ it('a 3 GiB backlog of Raft log entries is written in batches below the size lim
   await writer.drained()
   expect(durable).toEqual(ids)
   expect(writes.flat().map(({ regionId }) => regionId)).toEqual(ids.flatMap((id) => [id, id]))
-  for (const { length } of writes) {
-    expect(length % 2).toBe(0)
-    expect((length / 2) * MiB(32)).toBeLessThan(GiB(1))
+  for (const batch of writes) {
+    const regionCount = batch.length / 2
+    expect(regionCount, 'a batch has both changes of each of its regions').toSatisfy(Number.isInteger)
+    expect(regionCount * MiB(regionMiB)).toBeLessThan(GiB(1))
   }
 })
 
@@ -71,7 +73,8 @@ it('a re-elected leader includes the writes that it applied as a follower in the
   replica.bytesAdded = 5000
   stats.onBecomeLeader(replica)
   const limits = { diffBytes: 5000, maxBytes: 5100, maxKeys: 100 }
-  expect([stats.take(replica, 1).approximateSizeBytes, stats.needsScan(replica, limits)]).toEqual([5100, true])
+  expect(stats.take(replica, 1).approximateSizeBytes).toBe(100 + 5000)
+  expect(stats.needsScan(replica, limits)).toBe(true)
 })
 
 it('no replica campaigns before all are loaded, because it could apply a merge whose source is missing', async () => {
@@ -82,12 +85,13 @@ it('no replica campaigns before all are loaded, because it could apply a merge w
     { ...region, id: 2, startKey: key },
   ])
   const get = log.get.bind(log)
-  const writtenMeanwhile: unknown[] = []
+  const loggedRegionsAtLastLoad: unknown[] = []
   log.get = async (regionId, name) => {
     await new Promise(setImmediate)
-    if (regionId === 2) writtenMeanwhile.push(log.regions())
+    if (regionId === 2) loggedRegionsAtLastLoad.push(log.regions())
     return get(regionId, name)
   }
   await (await openSingleStore(engine, log)).close()
-  expect(writtenMeanwhile).toEqual([[]])
+  // A campaign of region 1 would have written its vote to the log.
+  expect(loggedRegionsAtLastLoad).toEqual([[]])
 })

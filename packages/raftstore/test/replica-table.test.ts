@@ -87,16 +87,17 @@ describe('the regions of a store by key', () => {
       finish = resolve
     })
     table.startTransition(region!.id, removal)
-    expect([table.get(region!.id), [...table.values()]]).toEqual([undefined, []])
-    expect([
-      table.getIncludingInactive(region!.id),
-      table.overlapping({ startKey: region!.startKey, endKey: region!.endKey }),
-    ]).toEqual([replica, [replica]])
+    expect(table.get(region!.id)).toBeUndefined()
+    expect([...table.values()]).toEqual([])
+    expect(table.getIncludingInactive(region!.id)).toEqual(replica)
+    expect(table.overlapping({ startKey: region!.startKey, endKey: region!.endKey })).toEqual([replica])
+
     table.markTombstone(region!.peers[0], { region: region!, snapshotEpoch: undefined, mergedInto: undefined })
     finish()
     await table.waitForTransitions()
-    expect([table.isInTransition(region!.id), table.getIncludingInactive(region!.id)]).toEqual([false, undefined])
-    expect(table.isRemoved(region!.id, { id: 1, storeId: 1, role: 'voter' })).toBe(true)
-    expect(table.isRemoved(region!.id, { id: 2, storeId: 1, role: 'voter' })).toBe(false)
+    expect(table.isInTransition(region!.id)).toBe(false)
+    expect(table.getIncludingInactive(region!.id)).toBeUndefined()
+    expect(table.isRemoved(region!.id, { id: 1, storeId: 1, role: 'voter' }), 'the same peer').toBe(true)
+    expect(table.isRemoved(region!.id, { id: 2, storeId: 1, role: 'voter' }), 'a newer peer').toBe(false)
   })
 })

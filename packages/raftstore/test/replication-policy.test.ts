@@ -7,6 +7,9 @@ const intervalMs = 250
 const idle = { bytesPerSecond: 0, delayMs: 0, regionBytes: [] as number[], isBehind: false }
 const saturated = { bytesPerSecond: MiB(2), delayMs: 1500, regionBytes: [MiB(3)], isBehind: true }
 
+const deviation = (actual: number, expected: number) => Math.abs(actual / expected - 1)
+
+/** `run` lets the policy observe a store that is idle except for `changes`, and returns the last limits. */
 function start() {
   const policy = new ReplicationPolicy({ minWindowBytes: KiB(256) })
   let now = 0
@@ -34,9 +37,14 @@ describe('the replication policy', () => {
   })
 
   it('shares the throughput between the busy regions, however many quiet ones there are', () => {
-    const limits = start().run(5000, { ...saturated, regionBytes: [MiB(1), MiB(1), ...new Array(100).fill(50)] })!
-    expect(limits.bytesPerSecond / MiB(1)).toBeCloseTo(1, 1)
-    expect(limits.windowBytes / KiB(512)).toBeCloseTo(1, 1)
+    const busyRegions = [MiB(1), MiB(1)]
+    const quietRegions = new Array(100).fill(50)
+    const limits = start().run(5000, { ...saturated, regionBytes: [...busyRegions, ...quietRegions] })!
+
+    const shareBytesPerSecond = saturated.bytesPerSecond / busyRegions.length
+    expect(deviation(limits.bytesPerSecond, shareBytesPerSecond)).toBeLessThan(0.05)
+    // A window takes half a second to write.
+    expect(deviation(limits.windowBytes, shareBytesPerSecond / 2)).toBeLessThan(0.05)
     expect(limits.spareBytesPerSecond).toBe(0)
   })
 
@@ -50,9 +58,13 @@ describe('the replication policy', () => {
     const { policy, run } = start()
     run(5000, saturated)
     run(60_000, { isBehind: true })
-    policy.onProbe(MiB(1), 500)
-    expect(run(60_000, { isBehind: true })!.spareBytesPerSecond / MiB(2)).toBeCloseTo(1, 1)
-    policy.onProbe(MiB(1), 5)
+
+    const slowProbeMs = (1000 * MiB(1)) / saturated.bytesPerSecond
+    policy.onProbe(MiB(1), slowProbeMs)
+    const limits = run(60_000, { isBehind: true })!
+    expect(deviation(limits.spareBytesPerSecond, saturated.bytesPerSecond)).toBeLessThan(0.05)
+
+    policy.onProbe(MiB(1), slowProbeMs / 100)
     expect(run(5000, { isBehind: true })).toBeUndefined()
   })
 
@@ -60,26 +72,33 @@ describe('the replication policy', () => {
     const { policy, run } = start()
     run(5000, saturated)
     run(10_000, { isBehind: true })
-    policy.onProbe(MiB(9), 1000)
-    expect(isSnapshotUseful(run(60_000, { isBehind: true })!, MiB(5))).toBe(false)
+    const diskBytesPerSecond = MiB(9)
+    const [slowerRegion, fasterRegion] = [MiB(5), MiB(10)]
+    policy.onProbe(diskBytesPerSecond, 1000)
+
+    // The disk must be twice as fast as the region is written. That margin is dropped after 270 s.
+    expect(isSnapshotUseful(run(60_000, { isBehind: true })!, slowerRegion)).toBe(false)
     const later = run(240_000, { isBehind: true })!
-    expect([isSnapshotUseful(later, MiB(5)), isSnapshotUseful(later, MiB(10))]).toEqual([true, false])
+    expect(isSnapshotUseful(later, slowerRegion)).toBe(true)
+    expect(isSnapshotUseful(later, fasterRegion)).toBe(false)
   })
 
   it('neither throttles a quiet region nor withholds its snapshot, even without any throughput', () => {
     const limits = start().run(5000, { ...saturated, bytesPerSecond: 0 })!
-    expect([acknowledgesInTime(limits, KiB(1)), isSnapshotUseful(limits, 0)]).toEqual([true, true])
+    expect(acknowledgesInTime(limits, KiB(1))).toBe(true)
+    expect(isSnapshotUseful(limits, 0)).toBe(true)
   })
 
   it('probes later each time that a probe has promised too much', () => {
     const { policy, run } = start()
-    const waits = Array.from({ length: 5 }, () => {
+    // In each round the disk saturates, although the previous probe has found it fast.
+    const secondsUntilProbe = Array.from({ length: 5 }, () => {
       run(5000, saturated)
       let seconds = 0
       for (; policy.probeBytes === 0; seconds++) run(1000, { isBehind: true })
       policy.onProbe(MiB(1), 5)
       return seconds
     })
-    expect(waits).toEqual([10, 30, 90, 270, 270])
+    expect(secondsUntilProbe, 'triples up to a limit').toEqual([10, 30, 90, 270, 270])
   })
 })

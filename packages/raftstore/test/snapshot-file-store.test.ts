@@ -19,7 +19,7 @@ const checksum = createReferenceChecksum()
 const region = wholeRegion([{ id: 4, storeId: 2, role: 'voter' }])
 const name = { regionId: region.id, index: 10, term: 5 }
 
-async function spooled(fileSystem: FileSystem): Promise<SnapshotFileStore> {
+async function storeWithSnapshot(fileSystem: FileSystem): Promise<SnapshotFileStore> {
   const snapshotFiles = await SnapshotFileStore.open(fileSystem, '/snap', checksum)
   await snapshotFiles.receive(
     name,
@@ -45,7 +45,7 @@ describe('a completely received snapshot', () => {
   it('survives a power failure, together with its directory', async () => {
     for (let seed = 1; seed <= 50; seed++) {
       const disk = createMemoryDisk({ random: seededRandom(seed) })
-      await spooled(disk)
+      await storeWithSnapshot(disk)
       const after = await SnapshotFileStore.open(disk.cloneAfterPowerFailure(), '/snap', checksum)
       expect(await after.has(name), `seed ${seed}`).toBe(true)
     }
@@ -53,7 +53,7 @@ describe('a completely received snapshot', () => {
 
   it('keeps its file while it is being applied, even if Raft ignores a duplicate', async () => {
     const fileSystem = createMemoryDisk({ random: seededRandom(1) })
-    const snapshotFiles = await spooled(fileSystem)
+    const snapshotFiles = await storeWithSnapshot(fileSystem)
     const failures: Error[] = []
     const common = { engine: createMemoryEngine(), clock: simulatedClock(), snapshotFiles }
     const diskSpace = new DiskSpaceGuard({ reserveBytes: 0 })
@@ -75,6 +75,7 @@ describe('a completely received snapshot', () => {
     const confState = { voters: [4], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
     const snapshot = { index: name.index, term: name.term, confState, data: encodeSnapshotData(region) }
     const message = anyPeerMessage(newMessage('snapshot', 3, 4, 5, { snapshot }), { regionId: region.id })
+    // The second argument is the snapshot that Raft has accepted, if any.
     manager.afterStep(message, snapshot)
     manager.afterStep(message, undefined)
     await flushPromises()
@@ -94,11 +95,11 @@ it('leaks no file at any fault, and keeps no incomplete one', async () => {
     const disk = createMemoryDisk({ random: seededRandom(1) })
     await disk.createDirectory('/snap')
     try {
-      for await (const _ of (await spooled(faults.wrap(disk))).read(name, region));
+      for await (const _ of (await storeWithSnapshot(faults.wrap(disk))).read(name, region));
     } finally {
       if (!faults.isLasting)
         expect(await disk.list('/snap')).not.toContainEqual(expect.objectContaining({ name: '1.incoming' }))
     }
   })
-  expect(callCount).toBeGreaterThan(10)
+  expect(callCount, 'file calls that were made to fail').toBeGreaterThan(10)
 })

@@ -3,6 +3,9 @@ import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { SpaceReclaimer } from '../src/store/space-reclaimer.ts'
 
+const checkIntervalMs = 10_000
+const fullIntervalMs = 600_000
+
 /** The engine has 100,000 entries of `entryBytes` in each column family, and `rangeKeyCount` in each range. */
 function setUp({ entryBytes = 10, rangeKeyCount = 10_000, lockTombstones = 0 } = {}) {
   const clock = simulatedClock()
@@ -20,21 +23,25 @@ function setUp({ entryBytes = 10, rangeKeyCount = 10_000, lockTombstones = 0 } =
   }
   const space = new SpaceReclaimer(
     { engine: engine as KvEngine, clock, onError: (error) => compacted.push(String(error)) },
-    { checkIntervalMs: 10_000, minTombstones: 1000, tombstonesPercent: 30, fullIntervalMs: 600_000 },
+    { checkIntervalMs, minTombstones: 1000, tombstonesPercent: 30, fullIntervalMs },
   )
-  const deleteKeys = (regionId: number, keyCount: number, start = regionId) =>
+  /** Deletes keys in the range from `start` to `start + 1`. */
+  const deleteKeys = (regionId: number, keyCount: number, { start = regionId } = {}) =>
     space.recordDeletes(regionId, { cf: 'write', start: Uint8Array.of(start), end: Uint8Array.of(start + 1), keyCount })
   return { clock, space, compacted, deleteKeys }
 }
 
 it('compacts a range once its tombstones are both many and a large share, also across a split', async () => {
-  const { clock, space, compacted, deleteKeys } = setUp()
+  const { clock, space, compacted, deleteKeys } = setUp({ rangeKeyCount: 10_000 })
+  const thirtyPercent = 3000
   space.start()
-  deleteKeys(1, 2999)
-  await clock.advance(30_000)
+  deleteKeys(1, thirtyPercent - 1)
+  await clock.advance(3 * checkIntervalMs)
   expect(compacted).toEqual([])
-  deleteKeys(1, 1, 4)
-  await clock.advance(60_000)
+
+  // The region has another range now, and the compaction covers both.
+  deleteKeys(1, 1, { start: 4 })
+  await clock.advance(6 * checkIntervalMs)
   expect(compacted).toEqual(['write 1-5'])
 })
 
@@ -45,13 +52,14 @@ it.each([
   const { clock, space, compacted, deleteKeys } = setUp({ entryBytes, rangeKeyCount: 10 })
   space.start()
   deleteKeys(1, 10)
-  await clock.advance(20_000)
+  await clock.advance(2 * checkIntervalMs)
   expect(compacted).toEqual(expected)
 })
 
 it('postpones the compaction while deletes continue, but not for ever', async () => {
   const { clock, space, compacted, deleteKeys } = setUp()
   space.start()
+  // The limit is six checks, or 60 s.
   for (let second = 0; second < 65; second++) {
     if (second === 55) expect(compacted).toEqual([])
     deleteKeys(1, 5000)
@@ -77,9 +85,9 @@ it('compacts right after a burst of deletes, but not after each of a series of b
 it('compacts a whole column family with tombstones that it has not counted, at most once per interval', async () => {
   const { clock, space, compacted } = setUp({ lockTombstones: 30_000 })
   space.start()
-  await clock.advance(600_000)
+  await clock.advance(fullIntervalMs)
   expect(compacted).toEqual(['lock -'])
-  await clock.advance(20_000)
+  await clock.advance(2 * checkIntervalMs)
   expect(compacted).toHaveLength(2)
   space.close()
   clock.assertIdle()
@@ -92,7 +100,9 @@ it('on a full disk, compacts the range with the most deleted keys first, and non
   deleteKeys(2, 3)
   deleteKeys(3, 7)
   for (let round = 0; round < 4; round++) await space.reclaim()
+  // Regions 3, 2 and 1 have lost 7, 6 and 5 keys.
   expect(compacted).toEqual(['write 3-4', 'write 2-3', 'write 1-2'])
+
   deleteKeys(2, 1)
   await space.reclaim()
   expect(compacted).toHaveLength(3)

@@ -47,6 +47,7 @@ describe('the limit on keys', () => {
 
   it('splits at keys of the write column family, even if another one is larger', async () => {
     const { splitKeys } = await scan({ default: 'abcdef', write: 'uvwxyz' })
+    // Every `splitKeys` keys.
     expect(splitKeys).toEqual([encodeBytes(text('w')), encodeBytes(text('y'))])
   })
 })

@@ -17,8 +17,8 @@ async function engineWith(...keys: readonly string[]): Promise<KvEngine> {
   return engine
 }
 
-/** Whether a store with these keys may switch, for each pair of versions. */
-async function switches(...keys: readonly string[]): Promise<string[]> {
+/** The switches between two different versions that a store with these keys may make. */
+async function allowedSwitches(...keys: readonly string[]): Promise<string[]> {
   const engine = await engineWith(...keys)
   const allowed: string[] = []
   for (const from of versions) {
@@ -38,11 +38,11 @@ async function switches(...keys: readonly string[]): Promise<string[]> {
 
 describe('switching the API version', () => {
   it('is allowed while there is no data', async () => {
-    expect(await switches()).toHaveLength(6)
+    expect(await allowedSwitches()).toHaveLength(versions.length * (versions.length - 1))
   })
 
   it("is rejected for any key, even one that starts like TiDB's", async () => {
-    for (const key of ['a', 'm', 'member/1', 'r', 'todo/1', 'x', '\xff']) expect(await switches(key)).toEqual([])
+    for (const key of ['a', 'm', 'member/1', 'r', 'todo/1', 'x', '\xff']) expect(await allowedSwitches(key)).toEqual([])
     const engine = await engineWith('r\0\0\0k')
     await expect(checkApiVersionSwitch(engine, 'V2', 'V1')).rejects.toThrow(
       /^unable to switch `storage.api_version` from V2 to V1 because found data key "720000006B".*api-v2-migration.md$/,
@@ -61,10 +61,12 @@ describe('switching the API version', () => {
     engine.write = () => new Promise(() => {})
     const kv = new RaftKv({ store, diskSpace: new DiskSpaceGuard({ reserveBytes: 0 }) }, { raftEntryMaxBytes: 1024 })
     await kv.write({ regionId: 1 }, [{ type: 'put', cf: 'default', key: bytes('raw'), value: emptyBytes }])
+    const keyInHex = '"726177"'
+    // Only the Raft log has the key.
     await checkApiVersionSwitch(engine, 'V1', 'V2')
-    await expect(checkApiVersionSwitch(engine, 'V1', 'V2', logEngine)).rejects.toThrow('"726177"')
+    await expect(checkApiVersionSwitch(engine, 'V1', 'V2', logEngine)).rejects.toThrow(keyInHex)
     // This engine lacks the region itself, as if it had lost the split that created it.
-    await expect(checkApiVersionSwitch(createMemoryEngine(), 'V1', 'V2', logEngine)).rejects.toThrow('"726177"')
+    await expect(checkApiVersionSwitch(createMemoryEngine(), 'V1', 'V2', logEngine)).rejects.toThrow(keyInHex)
   })
 
   it('is recorded in the store ident', () => {

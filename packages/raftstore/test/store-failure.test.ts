@@ -56,7 +56,8 @@ describe('an unexpected exception', () => {
       code: 'KV_WRITE_OUTCOME_UNKNOWN',
       cause: bug,
     })
-    expect([store.failure, await store.failed]).toEqual([bug, bug])
+    expect(store.failure).toBe(bug)
+    expect(await store.failed).toBe(bug)
     await expect(kv.write({ regionId: 1 }, [change])).rejects.toMatchObject({
       code: 'REGION_STORE_STOPPED',
       cause: bug,

@@ -6,6 +6,9 @@ import { StoreHealth, type StoreHealthDeps } from '../src/health/store-health.ts
 import type { Replica } from '../src/replica/replica.ts'
 
 const electionTimeoutMs = 10_000
+const failureTimeoutMs = 2000
+/** The interval at which the store samples its disk. */
+const sampleMs = 250
 const fastDisk = { logLatencyMs: 1 as number | undefined, logDelayMs: 0, engineLatencyMs: 0, applyDelayMs: 0 }
 
 /** A store with one follower, whose disk behaves as `run` says. */
@@ -44,7 +47,7 @@ function start({ timerDelayMs = 0, backlogBytes = 0 } = {}) {
     maxLogBytes: MiB(72),
   })
   const deps = { clock: lateClock, writer, applyLoop, flow, canProbe: () => true }
-  const health = new StoreHealth(deps as unknown as StoreHealthDeps, { electionTimeoutMs, failureTimeoutMs: 2000 })
+  const health = new StoreHealth(deps as unknown as StoreHealthDeps, { electionTimeoutMs, failureTimeoutMs })
   const reports: object[] = []
   health.watchStats(() => reports.push(health.stats.take()))
   health.start([follower as unknown as Replica], () => state.stallCount++)
@@ -62,6 +65,8 @@ it.each(['logLatencyMs', 'engineLatencyMs', 'applyDelayMs'])(
     const { reports, run } = start()
     await run(4000, { [name]: 300 })
     expect(reports).toMatchObject([{ [name]: 300 }])
+
+    // A small change is not reported. The return to a fast disk is.
     await run(60_000, { [name]: 400 })
     await run(1000)
     expect(reports).toMatchObject([{ [name]: 300 }, { logLatencyMs: 1, applyDelayMs: 0 }])
@@ -86,6 +91,7 @@ it('does not blame the disk for a busy event loop', async () => {
 it('does not blame the disk for the backlog after a restart, unless it lasts', async () => {
   const { follower, health, run } = start()
   follower.status.state = 'behind'
+  // For the first minute, a backlog counts as what the store has missed.
   await run(50_000, { applyDelayMs: 5000 })
   expect(health.stats.take().applyDelayMs).toBe(0)
   await run(20_000, { applyDelayMs: 5000 })
@@ -96,7 +102,7 @@ it('probes an idle log only if its last write was slow', async () => {
   const { state, run } = start()
   await run(10_000, { logLatencyMs: undefined })
   expect(state.probeCount).toBe(0)
-  await run(250, { logLatencyMs: 200 })
+  await run(sampleMs, { logLatencyMs: 200 })
   await run(1000, { logLatencyMs: undefined })
   expect(state.probeCount).toBe(1)
 })
@@ -105,7 +111,7 @@ it('reports a hung disk while it hangs, and adds no probes to it', async () => {
   const { clock, state, health, run } = start()
   await run(30_000, { logLatencyMs: undefined, logDelayMs: 30_000 })
   expect(health.stats.take()).toMatchObject({ longestWriteMs: 30_000, slowScore: 100 })
-  expect(health.stats.take().longestWriteMs).toBe(30_000)
+  expect(health.stats.take().longestWriteMs, 'in the next report').toBe(30_000)
   expect(state.probeCount).toBe(0)
   await run(1000)
   expect(health.stats.take()).toMatchObject({ longestWriteMs: 1, slowScore: 1 })
@@ -131,42 +137,43 @@ it('catches up once, is backlogged whenever entries wait, and stays stopping', a
   expect(health.state).toBe('normal')
 
   follower.status.state = 'behind'
-  await run(250, { applyDelayMs: 2000 })
+  await run(sampleMs, { applyDelayMs: 2000 })
   expect(health.state).toBe('backlogged')
 
   health.markStopping()
-  await run(250)
+  await run(sampleMs)
   expect(health.state).toBe('stopping')
 })
 
 it('is stalled while a write to its log takes the failure timeout, even during a shutdown', async () => {
   const { health, run } = start()
   health.markStopping()
-  await run(250, { logDelayMs: 2000 })
+  await run(sampleMs, { logDelayMs: failureTimeoutMs })
   expect(health.state).toBe('stalled')
-  await run(250)
+  await run(sampleMs)
   expect(health.state).toBe('stopping')
 })
 
 it('announces a stall once, with the first sample that shows it', async () => {
   const { state, run } = start()
-  await run(250, { logDelayMs: 2000 })
+  await run(sampleMs, { logDelayMs: failureTimeoutMs })
   expect(state.stallCount).toBe(1)
-  await run(1000, { logDelayMs: 3000 })
+  await run(1000, { logDelayMs: failureTimeoutMs + 1000 })
   expect(state.stallCount).toBe(1)
 })
 
 it('gives a write longer on a disk that is always slow, but at most three timeouts', async () => {
   const { health, run } = start()
   await run(10_000, { logLatencyMs: 1000 })
-  await run(250, { logLatencyMs: undefined, logDelayMs: 5900 })
+  await run(sampleMs, { logLatencyMs: undefined, logDelayMs: 3 * failureTimeoutMs - 100 })
   expect(health.state).not.toBe('stalled')
-  await run(250, { logLatencyMs: undefined, logDelayMs: 6000 })
+  await run(sampleMs, { logLatencyMs: undefined, logDelayMs: 3 * failureTimeoutMs })
   expect(health.state).toBe('stalled')
 })
 
 it('is not stalled by a write that has only waited for a pause of the process', async () => {
-  const { health, run } = start({ timerDelayMs: 3000 })
-  await run(3250, { logDelayMs: 3000 })
+  const pauseMs = 1.5 * failureTimeoutMs
+  const { health, run } = start({ timerDelayMs: pauseMs })
+  await run(pauseMs + sampleMs, { logDelayMs: pauseMs })
   expect(health.state).toBe('normal')
 })

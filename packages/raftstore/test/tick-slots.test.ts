@@ -7,24 +7,27 @@ const tickMs = 1000
 describe('tick slots', () => {
   it('tick all replicas of a small store together', () => {
     const slots = new TickSlots(tickMs, 0)
-    slots.growSlots(199, 0)
-    expect(slots.dueAt).toBe(1000)
-    expect(slots.take(999)).toBe(undefined)
-    const isDue = slots.take(1000)!
+    const replicasForTwoSlots = 200
+    slots.growSlots(replicasForTwoSlots - 1, 0)
+    expect(slots.dueAt).toBe(tickMs)
+    expect(slots.take(tickMs - 1)).toBe(undefined)
+    const isDue = slots.take(tickMs)!
     expect([1, 2, 3, 16].every(isDue)).toBe(true)
-    expect(slots.dueAt).toBe(2000)
+    expect(slots.dueAt).toBe(2 * tickMs)
   })
 
   it('spread the ticks of many replicas over the interval', () => {
     const slots = new TickSlots(tickMs, 0)
-    slots.growSlots(3000, 0)
-    const counts: number[] = []
-    for (let now = slots.dueAt; now < 2000; now = slots.dueAt) {
+    const replicaCount = 3000
+    const maxSlotCount = 16
+    slots.growSlots(replicaCount, 0)
+    const replicasPerSlot: number[] = []
+    for (let now = slots.dueAt; now < 2 * tickMs; now = slots.dueAt) {
       const isDue = slots.take(now)!
-      counts.push(Array.from({ length: 3000 }, (_, id) => id).filter(isDue).length)
+      replicasPerSlot.push(Array.from({ length: replicaCount }, (_, id) => id).filter(isDue).length)
     }
-    expect(counts).toHaveLength(16)
-    expect(Math.max(...counts)).toBe(188)
+    expect(replicasPerSlot).toHaveLength(maxSlotCount)
+    expect(Math.max(...replicasPerSlot)).toBe(Math.ceil(replicaCount / maxSlotCount))
   })
 
   it('never fire less than an interval apart, for any replica count and delays', () => {

@@ -4,6 +4,7 @@ import {
   type EngineReader,
   type KeyChange,
   type KvEngine,
+  MiB,
   NoSpaceError,
   randomBelow,
 } from '@stratakv/core'
@@ -18,9 +19,10 @@ const put = (key: string, value = 'v'): KeyChange => ({ type: 'put', cf: 'lock',
 const insert = (key: string) => ({ ...put(key), isInsert: true })
 const remove = (key: string): KeyChange => ({ type: 'delete', cf: 'lock', key: bytes(key) })
 const unsynced = { sync: false }
+const maxDelayMs = 100
 
 /** The engine below applies a write at once, but completes it only when the test says so, unless `isPrompt` is set. */
-function open(isPrompt = false) {
+function open({ isPrompt = false } = {}) {
   const [clock, base] = [simulatedClock(), createMemoryEngine()]
   const write = base.write.bind(base)
   const batches: string[] = []
@@ -36,14 +38,14 @@ function open(isPrompt = false) {
     pending.shift()?.(error)
     await flushPromises()
   }
-  return { clock, base, batches, complete, engine: openWriteBackEngine({ engine: base, clock }, { maxDelayMs: 100 }) }
+  return { clock, base, batches, complete, engine: openWriteBackEngine({ engine: base, clock }, { maxDelayMs }) }
 }
 
 kvEngineCompliance(
   { describe, it, expect },
   {
     async create() {
-      const { engine } = open(true)
+      const { engine } = open({ isPrompt: true })
       return { engine, dispose: () => engine.close() }
     },
   },
@@ -51,10 +53,10 @@ kvEngineCompliance(
 
 describe('a write-back engine', () => {
   it('flushes only the last change of each key, and nothing for an insert that was deleted', async () => {
-    const { engine, clock, batches } = open(true)
+    const { engine, clock, batches } = open({ isPrompt: true })
     for (const change of [put('a'), insert('b'), put('c'), remove('b'), remove('c'), put('a')])
       await engine.write([change], unsynced)
-    await clock.advance(99)
+    await clock.advance(maxDelayMs - 1)
     expect(batches).toEqual([])
     await clock.advance(1)
     expect(batches).toEqual(['put a, delete c'])
@@ -63,7 +65,8 @@ describe('a write-back engine', () => {
 
   it('flushes without a delay at flushBytes', async () => {
     const base = createMemoryEngine()
-    const engine = openWriteBackEngine({ engine: base, clock: simulatedClock() }, { maxDelayMs: 100, flushBytes: 2000 })
+    // A change counts as 512 bytes plus its key and value, so the fourth reaches the limit.
+    const engine = openWriteBackEngine({ engine: base, clock: simulatedClock() }, { maxDelayMs, flushBytes: 2000 })
     const flushed: boolean[] = []
     for (const key of 'abcd') {
       await engine.write([put(key)], unsynced)
@@ -76,10 +79,10 @@ describe('a write-back engine', () => {
   it('flushes the delete of an insert that a flush has already taken', async () => {
     const { engine, clock, batches, complete } = open()
     await engine.write([insert('a')], unsynced)
-    await clock.advance(100)
+    await clock.advance(maxDelayMs)
     await engine.write([remove('a')], unsynced)
     await complete()
-    await clock.advance(100)
+    await clock.advance(maxDelayMs)
     expect(batches).toEqual(['put a', 'delete a'])
   })
 
@@ -97,17 +100,20 @@ describe('a write-back engine', () => {
 
   it('makes writers wait while the engine is behind', async () => {
     const { engine } = open()
+    const valueBytes = 100_000
+    const maxBufferBytes = MiB(4)
     let acceptedCount = 0
     for (let index = 0; index < 100; index++)
-      void engine.write([put(`${index}`, 'v'.repeat(100_000))], unsynced).then(() => acceptedCount++)
+      void engine.write([put(`${index}`, 'v'.repeat(valueBytes))], unsynced).then(() => acceptedCount++)
     await flushPromises()
-    expect(acceptedCount).toBeLessThanOrEqual(41)
+    expect(acceptedCount * valueBytes).toBeLessThanOrEqual(maxBufferBytes)
   })
 
   it('keeps serving the buffer after a failed flush, and rejects writes and syncs', async () => {
     const { engine, base, clock, complete } = open()
     await engine.write([put('a')], unsynced)
-    await clock.advance(100)
+    await clock.advance(maxDelayMs)
+    // Now only the buffer has the key.
     await base.deleteRange('lock', bytes('a'), bytes('b'), unsynced)
     await complete(new NoSpaceError('/kv'))
     expect(await engine.get('lock', bytes('a'))).toEqual(bytes('v'))
@@ -132,6 +138,7 @@ describe('a write-back engine', () => {
       const below = (bound: number) => randomBelow(random, bound)
       const name = () => `k${below(30)}`
       const { engine, clock, complete } = open()
+      // Each pair has the write-back engine's object first, and the reference second.
       const both: KvEngine[] = [engine, createMemoryEngine()]
       const readers: EngineReader[][] = [both]
       const iterators: EngineIterator[][] = []
