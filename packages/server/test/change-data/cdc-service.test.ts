@@ -60,7 +60,12 @@ describe('cdcpb.ChangeData over gRPC', () => {
     const subscriber = new Subscriber(served)
     subscriber.subscribe({ extraOp: ExtraOp.ReadOldValue })
     const [first] = rowsOf(await subscriber.readUntil(isInitialized))
-    expect(first).toMatchObject({ type: 4, opType: 1, key: bytes('a'), value: bytes('before') })
+    expect(first).toMatchObject({
+      type: cdcpb.Event_LogType.COMMITTED,
+      opType: cdcpb.Event_Row_OpType.PUT,
+      key: bytes('a'),
+      value: bytes('before'),
+    })
 
     await node.txn(async (txn) => {
       txn.put(bytes('a'), bytes('after'))
@@ -75,11 +80,11 @@ describe('cdcpb.ChangeData over gRPC', () => {
       }
       return commits.size === 2 && (message.resolvedTs?.ts ?? 0n) >= commits.get('b')!
     })
-    expect(changes.find(({ key, value }) => key[0] === 97 && value.length > 0)).toMatchObject({
+    expect(changes.find(({ key, value }) => key[0] === bytes('a')[0] && value.length > 0)).toMatchObject({
       value: bytes('after'),
       oldValue: bytes('before'),
     })
-    expect(changes.some(({ value }) => value.length === 1000)).toBe(true)
+    expect(changes.map(({ value }) => value)).toContainEqual(bytes('x'.repeat(1000)))
   })
 
   it('ends a subscription when the region splits, and returns the current regions', async () => {

@@ -51,6 +51,7 @@ async function openNode(config: ConfigInput = {}) {
   const contextOf = async (key: Uint8Array) => ({ kv: { regionId: (await pd.regionByKey(encodeKey(key)))!.region.id } })
   const put = (key: string) => node.txn((txn) => txn.put(key, 'v'))
 
+  /** Locks the keys, each with itself as the value. The first is the primary. */
   async function prewrite(keys: readonly Uint8Array[], more: Partial<PrewriteRequest> = {}) {
     const primary = keys[0]!
     const mutations = keys.map((key) => ({ kind: 'put' as const, key, value: key }))
@@ -101,15 +102,17 @@ describe('an abandoned lock', () => {
 
   it('delays stale reads by at most its TTL plus 10 s, and follows the outcome of its primary', async () => {
     const { clock, node, now, prewrite, staleRead } = await openNode()
-    const [a, b, c] = [bytes('a'), bytes('b'), bytes('c')]
-    const committed = await prewrite([a, b])
-    await internalsOf(node.store).storage.execute(commitOf({ ...committed, keys: [a] }, await now()))
-    await prewrite([c])
+    const [primary, secondary, uncommitted] = [bytes('a'), bytes('b'), bytes('c')]
+    const committed = await prewrite([primary, secondary])
+    await internalsOf(node.store).storage.execute(commitOf({ ...committed, keys: [primary] }, await now()))
+    await prewrite([uncommitted])
     for (let count = 0; count < 20; count++) await prewrite([bytes(`more/${count}`)])
-    await node.store.split(node.store.regions[0]!, [encodeKey(b)])
+    await node.store.split(node.store.regions[0]!, [encodeKey(secondary)])
     const version = await now()
+
     await clock.advance(lockTtlMs + 10_000)
-    expect([await staleRead(b, version), await staleRead(c, version)]).toEqual([b, undefined])
+    expect(await staleRead(secondary, version)).toEqual(secondary)
+    expect(await staleRead(uncommitted, version)).toBeUndefined()
   })
 
   it('is not confused with the lock of a transaction that sends heartbeats', async () => {
@@ -249,10 +252,9 @@ describe('a feed', () => {
     await node.raw.deleteRange({ prefix: 'before' })
     await clock.advance(5000)
     const replayed = await follow({ from: live.batches[0]!.checkpoint })
-    expect([live.keys, replayed.keys]).toEqual([
-      [...'abcbc', 'before'],
-      [...'abcbc', 'before'],
-    ])
+    const putsThenDeletes = ['a', 'b', 'c', 'b', 'c', 'before']
+    expect(live.keys).toEqual(putsThenDeletes)
+    expect(replayed.keys).toEqual(putsThenDeletes)
   })
 })
 
@@ -274,12 +276,14 @@ describe('the retention of changes', () => {
 
   it('lasts for retention after the consumer stops, and then ends', async () => {
     const { clock, put, follow } = await openNode(gc)
-    const first = await follow({ retention: { name: 'mailer', ttlSeconds: 18 * 60 } })
+    const retentionMinutes = 18
+    const first = await follow({ retention: { name: 'mailer', ttlSeconds: retentionMinutes * 60 } })
     await clock.advance(6 * minuteMs - 1000)
     first.stop.abort()
     const from = first.batches.at(-1)!.checkpoint
     for (const key of 'aa') await put(key)
-    await clock.advance(18 * minuteMs)
+    // This is longer than gc.life-time.
+    await clock.advance(retentionMinutes * minuteMs)
     const second = await follow({ from })
     expect(second).toMatchObject({ keys: ['a', 'a'], error: undefined })
     second.stop.abort()

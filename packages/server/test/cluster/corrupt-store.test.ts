@@ -57,18 +57,19 @@ it('a store with a corrupt block stops, the others keep serving, and an empty st
   await using second = await start('second')
   await using _third = await start('third')
   const table = await corruptLargestTable(first, join(directory.path, 'first', 'kv'))
-  const readAll = async (node: StorageNode) => {
+  const readsAllIntact = async (node: StorageNode) => {
     const values = await node.raw.batchGet(pairs.map(({ key }) => key))
     return values.every((value, index) => value !== undefined && pairs[index]!.value.equals(value))
   }
 
   expect(first.store.leaderRegions).toHaveLength(1)
   // The read fails, unless the client retries it after the leader has moved.
-  expect(await readAll(second).catch((error) => String(error).includes(`${table} is corrupted`))).toBe(true)
+  expect(await readsAllIntact(second).catch((error) => String(error).includes(`${table} is corrupted`))).toBe(true)
   const cause = await first.failed
-  expect([cause instanceof EngineCorruptionError, cause.message]).toEqual([true, expect.stringContaining(table)])
+  expect(cause).toBeInstanceOf(EngineCorruptionError)
+  expect(cause.message).toContain(table)
   await first.close()
-  expect(await readAll(second)).toBe(true)
+  expect(await readsAllIntact(second)).toBe(true)
   await second.raw.put('written', 'meanwhile')
 
   const { storeId } = first.store

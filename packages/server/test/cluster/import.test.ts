@@ -27,11 +27,13 @@ it('commits each region in one phase, and keeps the last value of a key across b
   const pairs = Array.from({ length: 12_000 }, (_, index) => ({ key: keyOf(index), value: `${index}` }))
   const counts: number[] = []
   const onProgress = ({ count }: { count: number }) => counts.push(count)
-  expect(await node.import(pairs, { sortBufferBytes: KiB(2000), onProgress })).toBe(12_000)
+  expect(await node.import(pairs, { sortBufferBytes: KiB(2000), onProgress })).toBe(pairs.length)
   const stored = new Map<unknown, unknown>()
   for await (const { key, value } of (await node.snapshot()).scan()) stored.set(text(key), text(value))
   expect(stored).toEqual(new Map(pairs.map(({ key, value }) => [key, value])))
-  expect([node.store.regions.length, lockCount, counts.at(-1)]).toEqual([3, 0, 12_000])
+  expect(node.store.regions).toHaveLength(3)
+  expect(lockCount, 'a one-phase commit writes no locks').toBe(0)
+  expect(counts.at(-1), 'the last progress report').toBe(pairs.length)
 })
 
 it('stops at an invalid pair, a failed commit or an abort, with no write in flight', async () => {
@@ -46,7 +48,8 @@ it('stops at an invalid pair, a failed commit or an abort, with no write in flig
     endedCount++
   }
   await expect(node.import(pairs, { commit })).rejects.toThrow('no luck')
-  expect([startedCount - endedCount, startedCount < 10]).toEqual([1, true])
+  expect(startedCount - endedCount, 'only the failed commit has not ended').toBe(1)
+  expect(startedCount, 'it stops early').toBeLessThan(10)
   const stop = new AbortController()
   const aborted = node.import(pairs, { signal: stop.signal, concurrency: 1, onProgress: () => stop.abort() })
   await expect(aborted).rejects.toMatchObject({ name: 'CallAbortedError' })
@@ -69,16 +72,18 @@ it('splits regions in advance and spreads them over the stores, in a keyspace', 
   await using third = await start()
   await using client = await connect({ pd: [address], keyspace: 'DEFAULT' })
   const value = new Uint8Array(KiB(100))
-  const batches: number[] = []
+  const rowCount = 630
+  const batchSizes: number[] = []
   // Nothing needs to be written to show the plan.
-  const commit = async (pairs: readonly unknown[]) => batches.push(pairs.length)
+  const commit = async (pairs: readonly unknown[]) => batchSizes.push(pairs.length)
   await client.import(
-    Array.from({ length: 630 }, (_, index) => ({ key: `row ${index}`, value })),
+    Array.from({ length: rowCount }, (_, index) => ({ key: `row ${index}`, value })),
     { commit },
   )
   const regions = await first.placementDriver.regionsInRange(emptyBytes, emptyBytes, 100)
   const splitCount = regions.filter(({ region }) => text(region.startKey)!.includes('row')).length
-  expect([splitCount, batches.reduce((sum, count) => sum + count)]).toEqual([3, 630])
+  expect(splitCount).toBe(3)
+  expect(batchSizes.reduce((sum, count) => sum + count)).toBe(rowCount)
   await expect
     .poll(() => [first, second, third].filter(({ store }) => store.leaderRegions.length > 0).length)
     .toBeGreaterThan(1)

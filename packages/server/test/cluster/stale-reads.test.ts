@@ -2,7 +2,15 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { emptyBytes, type Peer, type Region, sleep, systemClock, type Timestamp } from '@stratakv/core'
+import {
+  composeTimestamp,
+  emptyBytes,
+  type Peer,
+  type Region,
+  sleep,
+  systemClock,
+  type Timestamp,
+} from '@stratakv/core'
 import { peerToMessage } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { type ConfigInput, StorageNode } from '@stratakv/server'
@@ -155,7 +163,7 @@ describe('stale reads', () => {
     const last = readers.find(({ address }) => address === lastAddress)!
     expect(await last.get('key', newTs)).toMatchObject({ value: bytes('new'), regionError: undefined })
     expect(await last.get('key', oldTs)).toMatchObject({ value: bytes('old'), regionError: undefined })
-    const later = newTs + (3_600_000n << 18n)
+    const later = newTs + composeTimestamp(3_600_000, 0)
     const { regionError } = await last.get('key', later)
     expect(regionError?.dataIsNotReady).toMatchObject({ regionId: region.id, peerId: last.peer.id })
     expect(regionError?.dataIsNotReady?.safeTs).toBeLessThan(later)

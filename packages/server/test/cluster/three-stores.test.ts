@@ -69,8 +69,8 @@ function threeVoters({ placementDriver }: StorageNode): Promise<void> {
 }
 
 describe('three stores', () => {
-  it("replicate the first store's data, and serve without it", async () => {
-    const { node: first, pd } = await startNode('one', {})
+  it("replicate the first store's data, and serve it under a new leader", async () => {
+    const { node: first, pd } = await startNode('one', { 'schedule.leader-schedule-limit': 0 })
     for (let at = 0; at < 100; at++) await first.raw.put(`key ${at}`, `value ${at}`)
     const { node: second } = await startNode('two', { 'pd.endpoints': [pd] })
     const { node: third } = await startNode('three', { 'pd.endpoints': [pd] })
@@ -81,6 +81,11 @@ describe('three stores', () => {
     }
     await second.raw.put('since', 'then')
     expect(new TextDecoder().decode(await third.raw.get('since'))).toBe('then')
+
+    // The first node also hosts PD, so it must keep running.
+    await internalsOf(first.store).raftStore.evictLeaders(60_000)
+    expect(first.store.leaderRegions).toEqual([])
+    expect(new TextDecoder().decode(await third.raw.get('key 42'))).toBe('value 42')
   })
 
   it('let the last one close although a write on it has lost its quorum', async () => {
@@ -157,7 +162,8 @@ describe('three stores', () => {
       const readTs = await timestamp()
       expect(await get('written', readTs)).toMatchObject({ value: bytes('before'), regionError: undefined })
       const index = kvrpcpb.ReadIndexRequest.create({ context, startTs: readTs })
-      expect((await rpc.call(tikvMethods.readIndex, index)).readIndex).toBeGreaterThan(5)
+      const initialLogIndex = 5
+      expect((await rpc.call(tikvMethods.readIndex, index)).readIndex).toBeGreaterThan(initialLogIndex)
       if (peer === leading.peer) continue
       expect(await get('written', readTs, { replicaRead: false })).toMatchObject({
         regionError: { notLeader: { regionId: region.id } },
@@ -212,6 +218,7 @@ describe('three stores', () => {
       })
     }
 
+    // Each transaction locks its own key, and then waits for that of the next one.
     const txns = await Promise.all(all.map((node) => node.begin({ mode: 'pessimistic', lockWaitTimeoutMs: 20_000 })))
     await Promise.all(txns.map((txn, at) => txn.lock([keys[at]!])))
     const ends = await Promise.allSettled(

@@ -16,6 +16,7 @@ it('a node is a full member again after starts with an empty, an old and a forei
     await root[Symbol.asyncDispose]()
   })
   const at = (name: string | number) => `${root.path}/${name}`
+  /** Starts one of the three nodes at its usual addresses, by default in its own directory. */
   const start = async (index: number, name: string | number = index, options: StorageNodeOptions = {}) => {
     const own = { 'embedded-pd.addr': join[index]!, 'server.addr': addresses[3 + index]! }
     const config = { ...fastReplication, ...own, 'embedded-pd.join': join, 'storage.api-version': 1 } as const
@@ -32,6 +33,8 @@ it('a node is a full member again after starts with an empty, an old and a forei
   const voters = () => nodes[2]!.store.regions[0]?.peers.filter(({ role }) => role === 'voter')
   await expect.poll(voters).toHaveLength(3)
   const members = await memberIds()
+
+  // Keeps a copy of the third node's directory, which the node's next start makes outdated.
   await nodes[2]!.close()
   await cp(at(2), at('old'), { recursive: true })
   await start(2)
@@ -40,6 +43,7 @@ it('a node is a full member again after starts with an empty, an old and a forei
   await expect.poll(startCount).toBeGreaterThan(copied)
   await nodes[2]!.close()
 
+  // With an empty directory, the node waits for an operator. The test aborts it there.
   const stop = new AbortController()
   const stopIfWaiting = (message: string) => void (/to be removed|address is free/.test(message) && stop.abort())
   const logger = { ...silentLogger(), info: stopIfWaiting, error: stopIfWaiting }

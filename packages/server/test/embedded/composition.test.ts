@@ -60,7 +60,8 @@ it('uses custom parts, also after a takeover', { tags: 'slow' }, async () => {
   const other = await openEmbedded(directory, { parts })
   await owner.put(1)
   await owner.close()
-  expect([await other.get(), calls.has('open')]).toEqual([1, true])
+  expect(await other.get()).toBe(1)
+  expect(calls).toContain('open')
 })
 
 it('refuses an opener with other modules or parts, unless it is a tool', async () => {
@@ -104,6 +105,7 @@ it('fails a call in flight as soon as an opener with other modules has taken ove
   const snapshot = await slow.database.client.snapshot()
 
   let resume = () => {}
+  // The takeover of `slow` is held at the third call of `find`, until another opener has become the owner.
   vi.mocked(LocalNode.find).mockReturnValueOnce(new Promise((resolve) => (resume = () => resolve(undefined))))
   await owner.close()
   await expect.poll(() => vi.mocked(LocalNode.find).mock.calls.length).toBe(3)

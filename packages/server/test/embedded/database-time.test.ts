@@ -18,8 +18,13 @@ async function directoryClosedFor(durationMs: number): Promise<string> {
   return directory
 }
 
-async function daysAhead({ database }: Awaited<ReturnType<typeof openEmbedded>>): Promise<number> {
-  return (physicalMs(await database.client.timestamp()) - Date.now()) / dayMs
+/** Checks that a new timestamp of the database is `offsetMs` from the real time, give or take seven minutes. */
+async function expectTimeOffset(
+  { database }: Awaited<ReturnType<typeof openEmbedded>>,
+  offsetMs: number,
+): Promise<void> {
+  const actualMs = physicalMs(await database.client.timestamp()) - Date.now()
+  expect(Math.abs(actualMs - offsetMs)).toBeLessThan(7 * minuteMs)
 }
 
 describe('a read-only owner', () => {
@@ -32,15 +37,16 @@ describe('a read-only owner', () => {
 
     const writer = await openEmbedded(directory)
     expect(await writer.database.client.timestamp()).toBeGreaterThan(readerTs)
-    expect(await daysAhead(writer)).toBeCloseTo(0)
+    await expectTimeOffset(writer, 0)
   })
 
   it.each(['thread', 'machine'])('steps down only for a tool on its %s that writes', async (place) => {
     if (place === 'machine') separateOpeners()
     const directory = await directoryClosedFor(30 * dayMs)
     await openEmbedded(directory, { readOnly: true })
-    expect(await daysAhead(await openEmbedded(directory, { isTool: true, readOnly: true }))).toBeCloseTo(-30)
-    expect(await daysAhead(await openEmbedded(directory, { isTool: true }))).toBeCloseTo(0)
+    // The time stands still as long as the read-only owner stays.
+    await expectTimeOffset(await openEmbedded(directory, { isTool: true, readOnly: true }), -30 * dayMs)
+    await expectTimeOffset(await openEmbedded(directory, { isTool: true }), 0)
   })
 
   it('is not replaced by a tool that lacks its modules', async () => {
@@ -69,6 +75,7 @@ describe('a read-only owner', () => {
       const now = await placementDriver.timestamps(1)
       return (await placementDriver.updateServiceSafePoint('gc_worker', now, Number.POSITIVE_INFINITY)).serviceId
     }
+    // The snapshots are protected for ten minutes, and the retention for an hour.
     expect(await blockerAfter(9)).toContain('read-only-owner')
     expect(await blockerAfter(59)).toContain(retention.name)
     expect(await blockerAfter(90)).toBe('gc_worker')

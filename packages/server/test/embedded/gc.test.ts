@@ -24,8 +24,8 @@ it.each([
     cursor.close()
     return count
   }
-  expect(await countVersionsAfter(8)).toBe(3)
-  expect(await countVersionsAfter(12)).toBe(expectedCount)
+  expect(await countVersionsAfter(8), 'within the life time').toBe(3)
+  expect(await countVersionsAfter(12), 'after it').toBe(expectedCount)
   expect(await get()).toBe(3)
 })
 

@@ -14,7 +14,8 @@ it.each(['thread', 'machine'])('steps down for a writer with other settings on i
 
   const config = { 'gc.life-time': '48h', 'storage.block-cache.capacity': '9MiB' }
   const second = await openEmbedded(directory, { config })
-  expect(second.database.local !== undefined).toBe(true)
+  expect(second.database.local !== undefined, 'the writer is the owner').toBe(true)
   await second.put(2)
-  expect([(await snapshot.get(key))?.[0], await reader.get()]).toEqual([1, 2])
+  expect((await snapshot.get(key))?.[0], "in the reader's earlier snapshot").toBe(1)
+  expect(await reader.get()).toBe(2)
 })

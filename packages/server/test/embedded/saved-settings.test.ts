@@ -32,6 +32,7 @@ it('keeps the history that the application has chosen, whoever opens the directo
     clock: overriding(systemClock(), { unixMs: () => Date.now() + hourMs }),
   })
   const { store } = script.database.local!
+  // The script's clock is an hour ahead, so its GC round moves the safe point to 23 hours before the snapshot.
   const hasRunGc = async () => {
     const safePoint = await store.gcSafePoint()
     return physicalMs(safePoint) > physicalMs(timestamp) - 23.5 * hourMs
@@ -81,6 +82,7 @@ it('does not save a change with persist: false, even along with a later one', as
 
 it("lets a server change its own settings, and an application's only explicitly", () => {
   const schema = configSchema()
+  /** The settings that a server with this config saves, if any. */
   const start = (config: DataSettings, saved?: SavedSettings) =>
     serverSettings(schema, schema.complete({ ...config }), saved)
   expect(start(values)).toEqual({ savedBy: 'server', values })

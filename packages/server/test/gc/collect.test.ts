@@ -62,7 +62,7 @@ describe('a node whose safe point advances', () => {
     const onActivity = vi.spyOn(idle, 'onActivity')
     await placementDriver.updateGcSafePoint(1_000_000n)
     await clock.advance(30_000)
-    expect(await countOf(engine, 'write')).toBe(2)
+    expect(await countOf(engine, 'write'), 'one version of each key').toBe(2)
     expect(onActivity).not.toHaveBeenCalled()
     await node.close()
     await placementDriver.close()
@@ -79,12 +79,14 @@ describe('a node whose safe point advances', () => {
     }
     // One poll records the initial safe point, the next sees it advance, and GC runs an interval later.
     await clock.advance(10_000)
-    expect([await countOf(engine, 'write'), await countOf(engine, 'default')]).toEqual([2 * versionCount, versionCount])
+    expect(await countOf(engine, 'write')).toBe(2 * versionCount)
+    expect(await countOf(engine, 'default'), 'only long values are stored there').toBe(versionCount)
     await placementDriver.updateGcSafePoint(1_000_000n)
     await clock.advance(10_000)
     expect(await countOf(engine, 'write')).toBe(2 * versionCount)
     await clock.advance(10_000)
-    expect([await countOf(engine, 'write'), await countOf(engine, 'default')]).toEqual([2, 1])
+    expect(await countOf(engine, 'write')).toBe(2)
+    expect(await countOf(engine, 'default')).toBe(1)
     const context = { kv: { regionId: node.store.regions[0]!.id } }
     const got = await internalsOf(node.store).storage.get({ context, key: bytes('short'), version: 1_000_000n })
     expect(got).toEqual(bytes(`${versionCount}`))
@@ -109,17 +111,18 @@ describe('a node with built-in GC', () => {
       )
       return { startTs, minCommitTs: response.minCommitTs }
     }
-    const pairs = ['committed', 'uncommitted', 'async', 'half'].map((name) => [`${name} 1`, `${name} 2`] as const)
-    for (const key of pairs.flat()) {
+    const pairOf = (name: string) => [`${name} 1`, `${name} 2`]
+    const keys = ['committed', 'uncommitted', 'async', 'half'].flatMap(pairOf)
+    for (const key of keys) {
       for (const value of ['older', 'old']) await write(node, key, value, await timestamp(), await timestamp())
     }
-    const committed = await prewrite([...pairs[0]!])
+    const committed = await prewrite(pairOf('committed'))
     const commitTs = await timestamp()
     await storage.execute(
       commitCommand({ context, keys: [bytes('committed 1')], startTs: committed.startTs, commitTs }),
     )
-    await prewrite([...pairs[1]!])
-    await prewrite([...pairs[2]!], { asyncCommitSecondaries: [bytes('async 2')] })
+    await prewrite(pairOf('uncommitted'))
+    await prewrite(pairOf('async'), { asyncCommitSecondaries: [bytes('async 2')] })
     await prewrite(['half 1'], { asyncCommitSecondaries: [bytes('half 2')] })
 
     // Life time, run interval, the wait for clients, and two polls.
@@ -130,8 +133,12 @@ describe('a node with built-in GC', () => {
     const version = await timestamp()
     const read = async (key: string) =>
       new TextDecoder().decode(await storage.get({ context, key: bytes(key), version }))
-    expect(await Promise.all(pairs.flat().map(read))).toEqual(['new', 'new', 'old', 'old', 'new', 'new', 'old', 'old'])
-    expect(await countOf(engine, 'write')).toBe(8)
+    const readPair = (name: string) => Promise.all(pairOf(name).map(read))
+    expect(await readPair('committed'), 'its primary is committed').toEqual(['new', 'new'])
+    expect(await readPair('uncommitted'), 'its primary has expired').toEqual(['old', 'old'])
+    expect(await readPair('async'), 'an async commit with all its locks').toEqual(['new', 'new'])
+    expect(await readPair('half'), 'an async commit that lacks a lock').toEqual(['old', 'old'])
+    expect(await countOf(engine, 'write'), 'one version of each key').toBe(keys.length)
     expect(await placementDriver.gcSafePoint()).toBeGreaterThan(commitTs)
     await node.close()
     await placementDriver.close()

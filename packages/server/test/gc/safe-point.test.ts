@@ -5,6 +5,7 @@ import { SnapshotTooOldError, UndeterminedCommitError } from '@stratakv/client'
 import { builtInGcCaller } from '@stratakv/cluster-records'
 import {
   emptyBytes,
+  physicalMs,
   ReadIndexNotReadyError,
   sleep,
   systemClock,
@@ -102,7 +103,7 @@ describe('built-in GC', () => {
     await using world = await simulatedNode({ 'gc.enable': false, 'gc.run-interval': 3_600_000 })
     const { node, pd, clock } = world
     const change = (values: Record<string, unknown>) => world.settle(node.changeConfig(values))
-    const historySeconds = async () => (clock.unixMs() - Number((await pd.gcSafePoint()) >> 18n)) / 1000
+    const historySeconds = async () => (clock.unixMs() - physicalMs(await pd.gcSafePoint())) / 1000
 
     await change({ 'gc.enable': true, 'gc.life-time': '10s', 'gc.run-interval': '5s' })
     await clock.advance(120_000)
@@ -125,7 +126,7 @@ describe('built-in GC', () => {
     const { pd, clock } = world
     // A run takes 100 s, because clients learn of a safe point before stores do.
     await clock.advance(110_000)
-    const historyMs = clock.unixMs() - Number((await pd.gcSafePoint()) >> 18n)
+    const historyMs = clock.unixMs() - physicalMs(await pd.gcSafePoint())
     expect(Math.floor(historyMs / hourMs)).toBe(24)
   })
 })
@@ -155,6 +156,7 @@ describe('an application that manages the safe point', () => {
     const client = new PdClient({ ...deps, rpc }, { endpoints: [served.endpoints.pd] })
     const header = RequestHeader.create({ clusterId: served.route.clusterId })
     let safePoint = 5n
+    // The first round relies on the update before the restart. Each other one takes the safe point over anew.
     for (const takeOver of [
       async () => {},
       () => client.updateGcSafePoint(1n),
@@ -162,9 +164,9 @@ describe('an application that manages the safe point', () => {
       () => served.pd.call(pdMethods.advanceGCSafePoint, AdvanceGCSafePointRequest.create({ header, target: 1n })),
     ]) {
       await takeOver()
-      expect(await client.updateGcSafePoint(safePoint + 1n, builtInGcCaller)).toBe(safePoint)
+      expect(await client.updateGcSafePoint(safePoint + 1n, builtInGcCaller), 'built-in GC is ignored').toBe(safePoint)
       await (await fetch(`http://${served.endpoints.pd}/pd/api/v1/gc/external`, { method: 'DELETE' })).text()
-      expect(await client.updateGcSafePoint(++safePoint, builtInGcCaller)).toBe(safePoint)
+      expect(await client.updateGcSafePoint(++safePoint, builtInGcCaller), 'built-in GC has resumed').toBe(safePoint)
     }
     client.close()
     await rpc.close()
