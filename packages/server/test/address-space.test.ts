@@ -50,7 +50,8 @@ it('keeps writing if the buffer of a large write cannot be replaced', async () =
   using limit = limitMemories(0)
   await node.raw.put('large', new Uint8Array(MiB(5)))
   for (const key of ['a', 'b', 'c']) await node.raw.put(key, 'value')
-  expect(limit.allocate).toHaveBeenCalledOnce()
+  expect(await node.raw.get('c')).toEqual(new TextEncoder().encode('value'))
+  expect(limit.allocate, 'attempts to replace the buffer').toHaveBeenCalledOnce()
 })
 
 it('encodes keys without the kernel if that cannot be loaded', async () => {
@@ -62,6 +63,8 @@ it('encodes keys without the kernel if that cannot be loaded', async () => {
   const encoded = keys.map((key) => encodeBytes(key))
 
   expect(encodeBatch(keys)).toEqual(encoded)
-  expect(decodePackedKeys(encoded[0]!, Int32Array.of(9), 1, new Uint8Array(9))).toBe(false)
-  expect(limit.allocate).toHaveBeenCalledOnce()
+  const groupBytes = 9
+  const isDecodedByKernel = decodePackedKeys(encoded[0]!, Int32Array.of(groupBytes), 1, new Uint8Array(groupBytes))
+  expect(isDecodedByKernel).toBe(false)
+  expect(limit.allocate, 'attempts to load the kernel').toHaveBeenCalledOnce()
 })

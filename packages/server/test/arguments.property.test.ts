@@ -99,9 +99,10 @@ const gotAll = (model: Model, values: Uint8Array[], keys: Bytes[]) =>
 const put = (model: Model, _: unknown, key: Bytes, value: Bytes) => model.set(hex(key), hex(value))
 const deleted = (model: Model, _: unknown, key: Bytes) => model.delete(hex(key))
 const scanned =
-  (reverse: boolean) => (model: Model, pairs: KeyValue[], keys: KeyRangeInput, given?: RawScanOptions) => {
+  (direction: 'forward' | 'reverse') =>
+  (model: Model, pairs: KeyValue[], keys: KeyRangeInput, given?: RawScanOptions) => {
     const all = select(model, keys, given?.keyOnly)
-    expect(hexPairs(pairs)).toEqual((reverse ? all.reverse() : all).slice(0, given?.limit))
+    expect(hexPairs(pairs)).toEqual((direction === 'reverse' ? all.reverse() : all).slice(0, given?.limit))
   }
 
 const rawMethods = {
@@ -132,12 +133,12 @@ const rawMethods = {
       if (model.get(hex(key)) === (previous && hex(previous))) put(model, _, key, value)
     },
   ),
-  scan: method([range, rawOptions({ ...paging, readFrom, limit: count })], scanned(false)),
-  reverseScan: method([range, rawOptions({ ...paging, readFrom, limit: count })], scanned(true)),
+  scan: method([range, rawOptions({ ...paging, readFrom, limit: count })], scanned('forward')),
+  reverseScan: method([range, rawOptions({ ...paging, readFrom, limit: count })], scanned('reverse')),
   batchScan: method(
     [arrayOf(range), count, rawOptions({ ...paging, readFrom })],
     (model, found: KeyValue[][], ranges: KeyRangeInput[], limit: number, given?: RawScanOptions) =>
-      ranges.map((keys, index) => scanned(false)(model, found[index]!, keys, { ...given, limit })),
+      ranges.map((keys, index) => scanned('forward')(model, found[index]!, keys, { ...given, limit })),
   ),
   checksum: method([range, options()], (model, sum: { pairCount: number }, keys: KeyRangeInput) =>
     expect(sum.pairCount).toBe(select(model, keys).length),
@@ -147,8 +148,8 @@ const rawMethods = {
 const snapshotMethods = {
   get: method([bytes, options()], got),
   batchGet: method([arrayOf(bytes), options()], gotAll),
-  scan: method([optional(range), options({ ...paging, limit: count })], scanned(false)),
-  reverseScan: method([optional(range), options({ ...paging, limit: count })], scanned(true)),
+  scan: method([optional(range), options({ ...paging, limit: count })], scanned('forward')),
+  reverseScan: method([optional(range), options({ ...paging, limit: count })], scanned('reverse')),
 }
 
 const release: Method = { signature: { ...parameters(), allows: () => true } }
@@ -313,6 +314,10 @@ async function invoke(target: object, key: string | symbol, args: unknown[]): Pr
   }
 }
 
+/**
+ * Calls each public method with valid and mutated arguments. Arguments that its signature forbids must cause an
+ * InvalidArgumentError, valid ones must succeed, and the stored data must match the model after every call.
+ */
 async function checkSubject({ methods, open }: Subject, numRuns: number): Promise<void> {
   await using node = await StorageNode.open({ config, modules: [...defaultModules(), toucher] })
   const { pd } = await node.serve()

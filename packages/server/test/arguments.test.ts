@@ -13,6 +13,7 @@ import { serveTestNode } from './support/test-node.ts'
 const { StorageNode } = server
 const config = { 'storage.engine': 'memory', 'storage.api-version': 2 } as const
 
+/** Checks that the call throws or rejects with an InvalidArgumentError that names `argument`. */
 async function expectInvalid(argument: string, call: () => unknown): Promise<void> {
   const outcome = (async () => call())()
   await expect(outcome, String(call)).rejects.toBeInstanceOf(InvalidArgumentError)
@@ -119,7 +120,7 @@ describe('arguments of the client', () => {
     const txn = await node.begin({ maxEntries: 1 })
     await expectInvalid('keys[1]', () => txn.lock('a', 1 as never))
     expect(() => txn.lock('a', 'b')).toThrow(clientApi.TransactionTooLargeError)
-    expect(await txn.commit()).toBeUndefined()
+    expect(await txn.commit(), 'the commit timestamp of a transaction without locks').toBeUndefined()
   })
 
   it('does not drop a batch when an option of the client is undefined or 0', async () => {
@@ -218,6 +219,7 @@ describe('arguments of the server and of gRPC', () => {
     await expectInvalid('options.parts.raftLog', () => open({ parts: { ...parts, raftLog: {} } }))
     await expectInvalid('options.config', () => open({ config: [] }))
     await expect(open({ config: { ...config, 'storage.api-version': '2' } })).rejects.toThrow(server.ConfigValueError)
+    // The engine has not been closed, as it would be after a failed start.
     await engine.write([], { sync: false })
     await engine.close()
   })

@@ -10,7 +10,7 @@ import { malformed, pdMethods, tikvMethods } from './support/rpc-client.ts'
 import { bytes, rawGet, rawPut, type ServedTestNode, serveTestNode } from './support/test-node.ts'
 
 let served: ServedTestNode
-let earlier = 0
+let writeCount = 0
 
 beforeAll(async () => {
   served = await serveTestNode({ 'server.grpc-receive-size-max': MiB(16) })
@@ -23,8 +23,8 @@ afterAll(async () => served[Symbol.asyncDispose]())
 afterEach(async () => {
   const { store, route } = served
   expect(await rawGet(store, route, 'kept')).toBe('safe')
-  await rawPut(store, route, 'counter', String(++earlier))
-  expect(await rawGet(store, route, 'counter')).toBe(String(earlier))
+  await rawPut(store, route, 'counter', String(++writeCount))
+  expect(await rawGet(store, route, 'counter')).toBe(String(writeCount))
   const scan = kvrpcpb.RawScanRequest.create({ context: route.context, limit: 100 })
   const { kvs } = await store.call(tikvMethods.rawScan, scan)
   expect(kvs.map(({ key }) => new TextDecoder().decode(key))).toEqual(['counter', 'kept'])
@@ -136,10 +136,11 @@ describe('malformed protobuf', () => {
       requestIds.map((id, at) => [id, responses[at]!.cmd]),
     )
     const byId = Object.fromEntries(responded)
-    expect(byId[1].value).toMatchObject({ value: bytes('safe'), regionError: undefined })
-    expect(byId[2].value.regionError.regionNotFound).toBeDefined()
-    expect(byId[3].value).toMatchObject({ errors: [], regionError: undefined })
-    expect(byId[4].value).toMatchObject({ error: undefined, regionError: undefined })
+    const [get, getInOversizedRegion, prewriteWithOversizedTtl, rollback] = [1, 2, 3, 4].map((id) => byId[id].value)
+    expect(get).toMatchObject({ value: bytes('safe'), regionError: undefined })
+    expect(getInOversizedRegion.regionError.regionNotFound).toBeDefined()
+    expect(prewriteWithOversizedTtl).toMatchObject({ errors: [], regionError: undefined })
+    expect(rollback).toMatchObject({ error: undefined, regionError: undefined })
   })
 
   it('terminates a BatchCommands stream with a request id that is too large', async () => {

@@ -11,10 +11,9 @@ import { createTxnCommands } from '../../tikv-service/src/txn-commands.ts'
 import { openSimulated } from './support/simulated-node.ts'
 import { bytes } from './support/test-node.ts'
 
-/**
- * Starts a node whose engine has a compaction backlog while `isBehind` is true. It then asks clients to back off for
- * 250 ms.
- */
+const backoffMs = 250
+
+/** Starts a node whose engine has a compaction backlog while `isBehind` is true. It then asks clients to back off. */
 async function start() {
   const clock = simulatedClock()
   const random = seededRandom(1)
@@ -28,7 +27,7 @@ async function start() {
     admit({ isHighPriority }: AdmissionRequest) {
       if (!engine.isBehind || isHighPriority) return 'admitted' as const
       engine.rejectedCount++
-      return { retryAfterMs: 250 }
+      return { retryAfterMs: backoffMs }
     },
   }
   const node = await openSimulated(
@@ -55,11 +54,11 @@ it('the embedded client retries after the backoff that the store requests', asyn
   engine.isBehind = true
   const began = clock.now()
   const put = node.raw.put('k', 'after')
-  await clock.advance(249)
+  await clock.advance(backoffMs - 1)
   expect(engine.rejectedCount).toBe(1)
   engine.isBehind = false
   await clock.settle(put, 100)
-  expect(clock.now() - began).toBeGreaterThanOrEqual(250)
+  expect(clock.now() - began).toBeGreaterThanOrEqual(backoffMs)
   expect(await node.raw.get('k')).toEqual(bytes('after'))
 })
 
@@ -84,7 +83,7 @@ it('a busy store accepts high-priority requests, and returns a backoff to the ot
   for (const request of [put, prewrite]) {
     expect((await request(plain)).regionError?.serverIsBusy).toMatchObject({
       reason: 'scheduler is busy',
-      backoffMs: 250,
+      backoffMs,
     })
     expect((await request(urgent)).regionError).toBeUndefined()
   }

@@ -89,11 +89,16 @@ describe('an async commit', () => {
     const { minCommitTs } = await client.prewrite(startTs, ['a', 'b', 'c'], asyncCommitFields('b', 'c'))
     expect(minCommitTs).toBeGreaterThan(startTs)
     const { lockInfo, action, lockTtl } = await client.status('a', startTs)
-    expect([action, lockTtl]).toEqual([kvrpcpb.Action.NoAction, 0])
+    expect(action).toBe(kvrpcpb.Action.NoAction)
+    expect(lockTtl, 'the lock has expired').toBe(0)
     expect(lockInfo).toMatchObject({ useAsyncCommit: true, secondaries: [bytes('b'), bytes('c')] })
     const { locks, commitTs } = await client.secondaries(startTs, 'b', 'c')
-    expect([locks.length, commitTs]).toEqual([2, 0n])
-    expect(locks.every((lock) => lock.useAsyncCommit && lock.minCommitTs > startTs)).toBe(true)
+    expect(locks).toHaveLength(2)
+    expect(commitTs, 'no secondary is committed').toBe(0n)
+    for (const lock of locks) {
+      expect(lock.useAsyncCommit).toBe(true)
+      expect(lock.minCommitTs).toBeGreaterThan(startTs)
+    }
   })
 
   it('that was interrupted is rolled back permanently once a secondary is found missing', async () => {

@@ -126,7 +126,7 @@ it("runs each attempt of a transaction, and an import's callback, in the context
     await client.import([{ key: name, value: '1' }], { onProgress: checkContext })
   }
   await Promise.all(['a', 'b', 'c'].map((name) => storage.run({ name }, request, name)))
-  expect(attemptCount).toBeGreaterThan(3)
+  expect(attemptCount, 'conflicts have caused retries').toBeGreaterThan(3)
 })
 
 describe('a later change does not affect', () => {

@@ -1,10 +1,11 @@
 import { type Change, type ChangeBatch, type Changes, ChangesUnavailableError, type TikvClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
+import { composeTimestamp } from '@stratakv/core'
 import { afterEach, describe, expect, it } from 'vitest'
 import { type Config, StorageNode } from '../src/index.ts'
 
 const text = new TextDecoder()
-const at = '127.0.0.1:0'
+const anyPort = '127.0.0.1:0'
 const opened: AsyncDisposable[] = []
 
 afterEach(async () => {
@@ -12,10 +13,10 @@ afterEach(async () => {
 })
 
 async function openNode(config: Partial<Config> = {}): Promise<StorageNode> {
-  const memory = { 'server.addr': at, 'embedded-pd.addr': at, 'server.status-addr': '' }
+  const addresses = { 'server.addr': anyPort, 'embedded-pd.addr': anyPort, 'server.status-addr': '' }
   const node = await StorageNode.open({
     defaultApiVersion: 1,
-    config: { 'storage.engine': 'memory', ...memory, ...config },
+    config: { 'storage.engine': 'memory', ...addresses, ...config },
   })
   opened.push(node)
   return node
@@ -94,7 +95,7 @@ describe('the change feed of a node', () => {
 
 it('rejects a snapshot or a feed at a future timestamp', async () => {
   const node = await openNode()
-  const future = (await node.snapshot()).timestamp + (60_000n << 18n)
+  const future = (await node.snapshot()).timestamp + composeTimestamp(60_000, 0)
   await expect(node.snapshot({ at: future })).rejects.toThrow(/options.at is in the future/)
   await expect(take(node.changes({ from: future }), 1)).rejects.toThrow(/options.from is in the future/)
 })

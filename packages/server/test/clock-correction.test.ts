@@ -3,6 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { StorageNode } from '../src/index.ts'
 
 const dayMs = 24 * 3600_000
+const lifeTimeMs = 60_000
 
 /** A node whose wall clock is a day ahead until `correct` is called. */
 async function openAhead() {
@@ -14,7 +15,7 @@ async function openAhead() {
       config: {
         'storage.engine': 'memory',
         'storage.api-version': 2,
-        'gc.life-time': 60_000,
+        'gc.life-time': lifeTimeMs,
         'gc.run-interval': 10_000,
       },
       parts: {
@@ -39,10 +40,16 @@ describe('after the wall clock is set back by a day', () => {
     await clock.advance(2000)
     correct()
     await settle(node.raw.put('after', 'x', { ttlSeconds: 18 }))
+
+    // Both `before` and `after` are due 18 s from now.
     await clock.advance(15_000)
-    expect([await isStored('expired'), await isStored('before'), await isStored('after')]).toEqual([false, true, true])
+    expect(await isStored('expired')).toBe(false)
+    expect(await isStored('before')).toBe(true)
+    expect(await isStored('after')).toBe(true)
+
     await clock.advance(7000)
-    expect([await isStored('before'), await isStored('after')]).toEqual([false, false])
+    expect(await isStored('before')).toBe(false)
+    expect(await isStored('after')).toBe(false)
   })
 
   it('expires the lock of a crashed client', async () => {
@@ -52,7 +59,9 @@ describe('after the wall clock is set back by a day', () => {
     const txn = await settle(crashed.begin({ mode: 'pessimistic' }))
     await settle(txn.lock(['key']))
     await settle(crashed.close())
+
     await settle(node.txn((other) => other.put('key', 'value')))
+    expect(await settle(node.txn((reader) => reader.get('key')))).toEqual(new TextEncoder().encode('value'))
   })
 
   it('keeps the GC safe point one life time behind', async () => {
@@ -60,9 +69,9 @@ describe('after the wall clock is set back by a day', () => {
     correct()
     const { timestamp } = await settle(node.snapshot())
     const safePoint = () => settle(node.store.placementDriver.advanceTxnSafePoint(0n))
-    await clock.advance(55_000)
+    await clock.advance(lifeTimeMs - 5000)
     expect(await safePoint()).toBeLessThan(timestamp)
-    await clock.advance(125_000)
+    await clock.advance(2 * lifeTimeMs + 5000)
     expect(await safePoint()).toBeGreaterThan(timestamp)
   })
 })

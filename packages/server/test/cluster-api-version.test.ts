@@ -19,6 +19,7 @@ it('new stores must match the version that an existing store has published', asy
   await claimClusterApiVersion(newStore(), records, 'V1')
   const member = createMemoryEngine()
   await member.write([{ type: 'put', cf: 'default', key: storeIdentKey, value: Uint8Array.of(1) }], { sync: true })
+  // A store that has an ident is a member already, and publishes its version instead of claiming it.
   await claimClusterApiVersion(member, records, 'V2')
   await publishClusterApiVersion(records, 'V2')
   await claimClusterApiVersion(newStore(), records, 'V2')

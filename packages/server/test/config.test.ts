@@ -374,10 +374,14 @@ describe('the formatted config', () => {
 })
 
 it.each([
-  [{}, [250, 2000, 2000]],
-  [{ 'raftstore.store-failure-timeout': 8000 }, [1000, 8000, 8000]],
-  [{ 'tick-interval': 500 }, [500, 2500, 2500]],
-  [{ 'election-interval': 1000, lease: 3 }, [125, 1000, 3000]],
+  [{}, { tickIntervalMs: 250, electionIntervalMs: 2000, leaseMs: 2000 }],
+  [{ 'raftstore.store-failure-timeout': 8000 }, { tickIntervalMs: 1000, electionIntervalMs: 8000, leaseMs: 8000 }],
+  // An election takes at least five ticks.
+  [{ 'tick-interval': 500 }, { tickIntervalMs: 500, electionIntervalMs: 2500, leaseMs: 2500 }],
+  [
+    { 'election-interval': 1000, lease: 3 },
+    { tickIntervalMs: 125, electionIntervalMs: 1000, leaseMs: 3000 },
+  ],
 ])("PD's timing follows the store failure timeout unless it is set: %o", (values, expected) => {
-  expect(Object.values(pdMemberTiming(schema.complete(values)))).toEqual(expected)
+  expect(pdMemberTiming(schema.complete(values))).toEqual(expected)
 })

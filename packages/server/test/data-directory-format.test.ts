@@ -33,12 +33,12 @@ describe('the marker', () => {
   })
 
   it('never decodes as a different marker, whatever the bytes', () => {
-    const faultOptions = seededRandom(5)
+    const random = seededRandom(5)
     const line = bytes(golden)
     for (let round = 0; round < 20_000; round++) {
-      const mutated = line.slice(0, faultOptions.uint32() % (line.length + 1))
-      for (let flips = 1 + (faultOptions.uint32() % 4); flips > 0 && mutated.length > 0; flips--) {
-        mutated[faultOptions.uint32() % mutated.length] = faultOptions.uint32()
+      const mutated = line.slice(0, random.uint32() % (line.length + 1))
+      for (let flips = 1 + (random.uint32() % 4); flips > 0 && mutated.length > 0; flips--) {
+        mutated[random.uint32() % mutated.length] = random.uint32()
       }
       const reading = decodeMarker(mutated)
       if (reading.kind === 'marker') expect(reading.marker).toEqual(marker)

@@ -54,12 +54,12 @@ describe('openDataDirectory', () => {
   it('completes a start that was interrupted at any point', async () => {
     const disk = newDisk()
     const cuts: MemoryDisk[] = []
-    const faultOptions = seededRandom(11)
+    const random = seededRandom(11)
     disk.onSync(() => {
-      for (let cut = 0; cut < 5; cut++) cuts.push(disk.cloneAfterPowerFailure(faultOptions))
+      for (let cut = 0; cut < 5; cut++) cuts.push(disk.cloneAfterPowerFailure(random))
     })
     await (await openOn(disk, '/srv/node')).release()
-    expect(cuts.length).toBeGreaterThan(15)
+    expect(cuts.length, 'simulated power failures').toBeGreaterThan(15)
     for (const cut of cuts) {
       const directory = await openOn(cut, '/srv/node')
       expect(await cut.stat('/srv/node/STRATAKV')).toBeDefined()

@@ -41,7 +41,7 @@ describe('a new cluster', () => {
     await using node = await StorageNode.open({ config: inMemory })
     await node.raw.put('user/1/cache', 'c', { ttlSeconds: 60 })
     await node.txn((txn) => txn.put('user/1/profile', 'p'.repeat(300)))
-    expect(await node.raw.batchScan([{}], 10)).toMatchObject([{ length: 1 }])
+    expect(await node.raw.batchScan([{}], 10), 'one range with one pair').toMatchObject([{ length: 1 }])
     await node.raw.deleteRange({ prefix: 'user/1/' })
     expect(await node.txn((txn) => txn.get('user/1/profile'))).toHaveLength(300)
   })
@@ -82,7 +82,8 @@ describe('an existing data directory', () => {
       expect(error.message).toContain('docs/guides/api-v2-migration.md')
     }
     await using node = await StorageNode.open({ dataDir, defaultApiVersion: version === 'V2' ? 1 : 2 })
-    expect([node.store.apiVersion.name, text(await node.raw.get('todo/1'))]).toEqual([version, 'kept'])
+    expect(node.store.apiVersion.name).toBe(version)
+    expect(text(await node.raw.get('todo/1'))).toBe('kept')
   })
 
   it("rejects API V2 if its transactional keys start like TiDB's", async () => {

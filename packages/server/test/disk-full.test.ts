@@ -204,11 +204,8 @@ describe('a nearly full disk', () => {
     await client.raw.batchDelete(['r2'])
     await client.raw.deleteRange({ prefix: 'r3' })
     await client.txn((txn) => txn.lock(['txn']).then(() => txn.delete('txn')), { mode: 'pessimistic' })
-    expect(await Promise.all(['r1', 'r2', 'r3'].map((key) => client.raw.get(key)))).toEqual([
-      undefined,
-      undefined,
-      undefined,
-    ])
+    for (const key of ['r1', 'r2', 'r3']) expect(await client.raw.get(key), key).toBeUndefined()
+    expect(await (await client.snapshot()).get('txn')).toBeUndefined()
   })
 
   it('is detected within a second: new data is rejected, transactions can finish, and freed space is detected too', async () => {
@@ -240,7 +237,11 @@ describe('a nearly full disk', () => {
     })
     allowHandPickedTimestamps(internalsOf(node.store).storage)
     const value = bytes('v')
-    const prewrite = (key: string, startVersion: bigint, tryOnePc = false, op: kvrpcpb.Op = kvrpcpb.Op.Put) =>
+    const prewrite = (
+      key: string,
+      startVersion: bigint,
+      { tryOnePc = false, op = kvrpcpb.Op.Put as kvrpcpb.Op } = {},
+    ) =>
       txn.kvPrewrite(
         kvrpcpb.PrewriteRequest.create({
           context,
@@ -261,7 +262,11 @@ describe('a nearly full disk', () => {
     await clock.advance(1000)
     expect(logged).toEqual(['disk space is below storage.reserve-space: rejecting new data'])
     // A one-phase commit of a short value writes only a commit record.
-    for (const rejected of [await rawPutNow('s'), await prewrite('b', 20n), await prewrite('c', 21n, true)]) {
+    for (const rejected of [
+      await rawPutNow('s'),
+      await prewrite('b', 20n),
+      await prewrite('c', 21n, { tryOnePc: true }),
+    ]) {
       expect(rejected.regionError?.diskFull).toEqual({
         storeId: [node.store.storeId],
         reason: `only ${MiB(63)} bytes are free, below storage.reserve-space (${MiB(64)}): free disk space, or delete data and run stratakv gc`,
@@ -277,7 +282,7 @@ describe('a nearly full disk', () => {
     expect(await txn.kvCommit(commit)).toMatchObject({ error: undefined, regionError: undefined })
     const get = kvrpcpb.GetRequest.create({ context, key: bytes('a'), version: 12n })
     expect(await txn.kvGet(get)).toMatchObject({ value })
-    expect((await prewrite('a', 30n, true, kvrpcpb.Op.Del)).onePcCommitTs).toBeGreaterThan(30n)
+    expect((await prewrite('a', 30n, { tryOnePc: true, op: kvrpcpb.Op.Del })).onePcCommitTs).toBeGreaterThan(30n)
     const remove = kvrpcpb.RawDeleteRequest.create({ context, key: bytes('r') })
     expect(await raw.rawDelete(remove)).toMatchObject({ error: '', regionError: undefined })
 

@@ -14,6 +14,10 @@ const store = () => pd().get<PdStore>('/store/1')
 const isDrained = async () =>
   getStoreDrain(await store()) !== undefined || (await new StoreDrainClient(pd()).isEvicted(1))
 
+/** Drains store 1, as the command line does. */
+const beginDrain = async ({ timeoutSeconds = 1800, at = startedAt } = {}) =>
+  new StoreDrainClient(pd()).begin(await store(), timeoutSeconds, at)
+
 /** Starts a DrainWatcher, as a store does after opening its port. */
 async function start(startTimestamp: number): Promise<DrainWatcher> {
   await sample.pd.putStore(storeMeta(1, { startTimestamp, labels: [{ key: 'zone', value: 'a' }] }))
@@ -33,7 +37,7 @@ afterEach(async () => {
 describe('a drain', () => {
   it('lasts while the store runs, survives a PD restart, and ends when the store restarts', async () => {
     const first = await start(startedAt)
-    await new StoreDrainClient(pd()).begin(await store(), 1800, startedAt)
+    await beginDrain()
     await sample.clock.advance(60_000)
     await sample.reopen()
     expect(await isDrained()).toBe(true)
@@ -47,7 +51,7 @@ describe('a drain', () => {
 
   it('times out if the store is not restarted', async () => {
     const watch = await start(startedAt)
-    await new StoreDrainClient(pd()).begin(await store(), 600, startedAt)
+    await beginDrain({ timeoutSeconds: 600 })
     await sample.clock.advance(590_000)
     expect(await isDrained()).toBe(true)
     await sample.clock.advance(30_000)
@@ -57,16 +61,16 @@ describe('a drain', () => {
 
   it('restarts its timeout when requested again', async () => {
     const watch = await start(startedAt)
-    await new StoreDrainClient(pd()).begin(await store(), 600, startedAt)
+    await beginDrain({ timeoutSeconds: 600 })
     await sample.clock.advance(500_000)
-    await new StoreDrainClient(pd()).begin(await store(), 600, startedAt + 500)
+    await beginDrain({ timeoutSeconds: 600, at: startedAt + 500 })
     await sample.clock.advance(500_000)
     expect(await isDrained()).toBe(true)
     watch.close()
   })
 
   it('ends even if PD is unreachable when the store starts', async () => {
-    await new StoreDrainClient(pd()).begin(await store(), 1800, startedAt)
+    await beginDrain()
     isDown = true
     const watch = await start(startedAt + 60)
     await sample.clock.advance(20_000)

@@ -12,6 +12,7 @@ import { bytes, rawGet, rawPut, serveTestNode } from './support/test-node.ts'
 const inMemory = { config: { 'storage.engine': 'memory' } } as const
 const text = (value: Uint8Array | undefined) => value && new TextDecoder().decode(value)
 
+/** Moves an amount between two accounts that start with 100 each. */
 async function transfer(node: StorageNode, amount: number): Promise<void> {
   await node.txn(async (txn) => {
     const [from, to] = (await txn.batchGet(['from', 'to'])).map((value) => Number(text(value) ?? 100))
@@ -28,7 +29,8 @@ describe('the embedded client', () => {
     const before = await node.snapshot()
     await Promise.all(Array.from({ length: 20 }, () => transfer(node, 1)))
     const after = await node.snapshot()
-    expect([text(await after.get('from')), text(await after.get('to'))]).toEqual(['80', '120'])
+    expect(text(await after.get('from'))).toBe('80')
+    expect(text(await after.get('to'))).toBe('120')
     expect(await before.get('from')).toBeUndefined()
     await using txn = await node.begin()
     txn.put('from', '0')
@@ -47,11 +49,12 @@ describe('the embedded client', () => {
   it('finishes and persists its commits on close', async () => {
     const dataDir = await mkdtemp(join(tmpdir(), 'strata-embedded-'))
     try {
+      const [txnCount, keysPerTxn] = [5, 50]
       const first = await StorageNode.open({ dataDir })
       await Promise.all(
-        Array.from({ length: 5 }, (_, index) =>
+        Array.from({ length: txnCount }, (_, index) =>
           first.txn((txn) => {
-            for (let key = 0; key < 50; key++) txn.put(`${index} ${key}`, 'kept')
+            for (let key = 0; key < keysPerTxn; key++) txn.put(`${index} ${key}`, 'kept')
           }),
         ),
       )
@@ -59,7 +62,7 @@ describe('the embedded client', () => {
       await using second = await StorageNode.open({ dataDir })
       let count = 0
       for await (const { value } of (await second.snapshot()).scan()) if (text(value) === 'kept') count++
-      expect(count).toBe(250)
+      expect(count).toBe(txnCount * keysPerTxn)
       const region = await second.placementDriver.regionByKey(bytes(''))
       const locks = await internalsOf(second.store).storage.scanLock({
         context: { kv: { regionId: region!.region.id } },

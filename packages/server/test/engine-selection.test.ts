@@ -23,7 +23,8 @@ async function engineOf(config: ConfigInput = {}): Promise<string> {
 
 it('keeps SQLite for a directory that has it, even after its marker was replaced', async () => {
   const markerPath = join(dataDir, 'STRATAKV')
-  expect([await engineOf(sqlite), await engineOf()]).toEqual(['sqlite', 'sqlite'])
+  expect(await engineOf(sqlite)).toBe('sqlite')
+  expect(await engineOf(), 'without a configured engine').toBe('sqlite')
   await expect(engineOf(rocksdb)).rejects.toMatchObject(mismatch)
   writeFileSync(
     markerPath,

@@ -25,9 +25,10 @@ it('a node leaks no file or lock at any fault of its start, a write and its shut
     const node = await StorageNode.open({ dataDir: '/data', config, parts, modules: [], defaultApiVersion: 1 })
     await clock.settle(node.raw.put('key', 'value'), 60_000).finally(() => clock.settle(node.close(), 600_000))
   })
-  expect(callCount).toBeGreaterThan(100)
+  expect(callCount, 'file calls that were made to fail').toBeGreaterThan(100)
 })
 
+// A sweep fails at a leak, and returns the number of calls that it has made fail.
 describe.runIf(canListOpenFiles)('on the local disk', () => {
   it('a read-only copy leaks no file, lock or temporary directory at any fault', async () => {
     const template = temporaryDirectory()

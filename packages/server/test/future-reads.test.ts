@@ -30,6 +30,7 @@ afterEach(() => world[Symbol.asyncDispose]())
 
 const storage = () => internalsOf(world.node.store).storage
 const execute = <R>(command: WriteCommand<R>) => world.settle(storage().execute(command))
+/** A new timestamp from PD. */
 const now = () => world.settle(world.pd.timestamps(1))
 const ahead = async (ms: number) => (await now()) + composeTimestamp(ms, 0)
 /** A store cannot tell from its clock that this is in the future. */
@@ -52,6 +53,7 @@ function lock(startTs: Timestamp, fields: Partial<PessimisticLockRequest> = {}) 
   return world.settle(storage().lockKeys({ ...request, startTs, forUpdateTs: startTs, ...fields }))
 }
 
+/** Checks the status of the transaction `lockTs`, on behalf of a reader at `callerStartTs`. */
 function checkStatus(primary: Uint8Array, lockTs: Timestamp, callerStartTs: Timestamp, currentTs: Timestamp) {
   const flags = { rollbackIfNotExist: true, forceSyncCommit: false, resolvingPessimisticLock: false }
   return execute(checkTxnStatusCommand({ context: world.context, primary, lockTs, callerStartTs, currentTs, ...flags }))

@@ -15,55 +15,48 @@ const machine: MachineAddresses = {
   resolve: async (host) => (names[host] === undefined ? [] : [names[host]]),
 }
 
-const keys = ['embedded-pd.addr', 'embedded-pd.advertise-addr', 'server.addr', 'server.advertise-addr'] as const
+const withJoinList = (join: string, given: Partial<Config>) =>
+  applyJoinList(configSchema().complete({ ...given, 'embedded-pd.join': join.split(',') }), machine)
 
-async function addressesOf(join: string, given: Partial<Config> = {}): Promise<readonly string[]> {
-  const config = await applyJoinList(
-    configSchema().complete({ ...given, 'embedded-pd.join': join.split(',') }),
-    machine,
-  )
-  return keys.map((key) => config[key])
+/** Where PD and the store listen, and what they advertise. */
+async function addressesOf(join: string, given: Partial<Config> = {}) {
+  const config = await withJoinList(join, given)
+  return {
+    pd: { listen: config['embedded-pd.addr'], advertise: config['embedded-pd.advertise-addr'] },
+    store: { listen: config['server.addr'], advertise: config['server.advertise-addr'] },
+  }
 }
 
 describe('a node in a join list', () => {
   it('finds itself by an interface address, and listens there', async () => {
-    expect(await addressesOf('10.0.0.3:2379,10.0.0.1:2380,10.0.0.2:2379')).toEqual([
-      '10.0.0.1:2380',
-      '10.0.0.1:2380',
-      '10.0.0.1:20160',
-      '10.0.0.1:20160',
-    ])
-    expect(await addressesOf('[fd00::1]:2379,[fd00::2]:2379')).toEqual([
-      '[fd00::1]:2379',
-      '[fd00::1]:2379',
-      '[fd00::1]:20160',
-      '[fd00::1]:20160',
-    ])
+    expect(await addressesOf('10.0.0.3:2379,10.0.0.1:2380,10.0.0.2:2379')).toEqual({
+      pd: { listen: '10.0.0.1:2380', advertise: '10.0.0.1:2380' },
+      store: { listen: '10.0.0.1:20160', advertise: '10.0.0.1:20160' },
+    })
+    expect(await addressesOf('[fd00::1]:2379,[fd00::2]:2379')).toEqual({
+      pd: { listen: '[fd00::1]:2379', advertise: '[fd00::1]:2379' },
+      store: { listen: '[fd00::1]:20160', advertise: '[fd00::1]:20160' },
+    })
   })
 
   it('finds itself by its host name, even if that resolves to loopback, and listens on all interfaces', async () => {
-    expect(await addressesOf('db1:2379,db2:2379,unknown:2379')).toEqual([
-      '0.0.0.0:2379',
-      'db1:2379',
-      '0.0.0.0:20160',
-      'db1:20160',
-    ])
+    expect(await addressesOf('db1:2379,db2:2379,unknown:2379')).toEqual({
+      pd: { listen: '0.0.0.0:2379', advertise: 'db1:2379' },
+      store: { listen: '0.0.0.0:20160', advertise: 'db1:20160' },
+    })
   })
 
   it('makes its status port reachable, if it has one', async () => {
     const statusOf = async (join: string, given: Partial<Config> = {}) => {
-      const config = await applyJoinList(
-        configSchema().complete({ ...given, 'embedded-pd.join': join.split(',') }),
-        machine,
-      )
-      return [config['server.status-addr'], config['server.advertise-status-addr']]
+      const config = await withJoinList(join, given)
+      return { listen: config['server.status-addr'], advertise: config['server.advertise-status-addr'] }
     }
     const join = '10.0.0.1:2379,10.0.0.2:2379'
-    expect(await statusOf(join)).toEqual(['10.0.0.1:20180', '10.0.0.1:20180'])
-    expect(await statusOf('db1:2379,db2:2379')).toEqual(['0.0.0.0:20180', 'db1:20180'])
-    expect(await statusOf(join, { 'server.status-addr': '' })).toEqual(['', ''])
-    expect(await statusOf(join, { 'server.status-addr': '0.0.0.0:1' })).toEqual(['0.0.0.0:1', ''])
-    expect(await statusOf('127.0.0.1:2379,127.0.0.1:2479')).toEqual(['127.0.0.1:20180', ''])
+    expect(await statusOf(join)).toEqual({ listen: '10.0.0.1:20180', advertise: '10.0.0.1:20180' })
+    expect(await statusOf('db1:2379,db2:2379')).toEqual({ listen: '0.0.0.0:20180', advertise: 'db1:20180' })
+    expect(await statusOf(join, { 'server.status-addr': '' })).toEqual({ listen: '', advertise: '' })
+    expect(await statusOf(join, { 'server.status-addr': '0.0.0.0:1' })).toEqual({ listen: '0.0.0.0:1', advertise: '' })
+    expect(await statusOf('127.0.0.1:2379,127.0.0.1:2479')).toEqual({ listen: '127.0.0.1:20180', advertise: '' })
   })
 
   it('keeps non-loopback addresses', async () => {
@@ -72,25 +65,26 @@ describe('a node in a join list', () => {
       'server.addr': '0.0.0.0:4000',
       'server.advertise-addr': 'db1:4000',
     }
-    expect(await addressesOf('10.0.0.1:2379,10.0.0.2:2379', given)).toEqual([
-      '0.0.0.0:2379',
-      '10.0.0.1:2379',
-      '0.0.0.0:4000',
-      'db1:4000',
-    ])
+    expect(await addressesOf('10.0.0.1:2379,10.0.0.2:2379', given)).toEqual({
+      pd: { listen: '0.0.0.0:2379', advertise: '10.0.0.1:2379' },
+      store: { listen: '0.0.0.0:4000', advertise: 'db1:4000' },
+    })
   })
 
   it('is identified by its port among several nodes on one machine', async () => {
     const join = '127.0.0.1:2379,127.0.0.1:2479,127.0.0.1:2579'
-    const ports = await addressesOf(join, { 'embedded-pd.addr': '127.0.0.1:2479', 'server.addr': '127.0.0.1:20161' })
-    expect(ports).toEqual(['127.0.0.1:2479', '127.0.0.1:2479', '127.0.0.1:20161', ''])
+    const onLoopback = { 'embedded-pd.addr': '127.0.0.1:2479', 'server.addr': '127.0.0.1:20161' }
+    expect(await addressesOf(join, onLoopback)).toEqual({
+      pd: { listen: '127.0.0.1:2479', advertise: '127.0.0.1:2479' },
+      store: { listen: '127.0.0.1:20161', advertise: '' },
+    })
     const onOneInterface = { 'embedded-pd.addr': '0.0.0.0:2479' }
-    expect(await addressesOf('10.0.0.1:2379,10.0.0.1:2479', onOneInterface)).toContain('10.0.0.1:2479')
+    expect((await addressesOf('10.0.0.1:2379,10.0.0.1:2479', onOneInterface)).pd.advertise).toBe('10.0.0.1:2479')
   })
 
   it('uses the configured advertise address behind NAT', async () => {
     const given = { 'embedded-pd.advertise-addr': '192.168.7.7:2379', 'embedded-pd.addr': '0.0.0.0:2379' }
-    expect(await addressesOf('192.168.7.7:2379,192.168.7.8:2379', given)).toContain('192.168.7.7:2379')
+    expect((await addressesOf('192.168.7.7:2379,192.168.7.8:2379', given)).pd.advertise).toBe('192.168.7.7:2379')
   })
 
   it.each([
@@ -121,6 +115,10 @@ describe('a node in a join list', () => {
 
 describe('a loopback address', () => {
   const refusal = (key: string) => ({ code: 'SERVER_LOOPBACK_ADDRESS', message: expect.stringContaining(key) })
+  /**
+   * Rejects if the store must not start. Otherwise resolves to whether it hides its status port.
+   * @param addresses those of the other stores
+   */
   const checkStore = (given: Partial<Config>, pd: string, addresses: string[] = [], isPresent = async () => true) =>
     checkStoreAddresses(
       configSchema().complete({ ...given, 'pd.endpoints': [pd] }),
@@ -128,10 +126,7 @@ describe('a loopback address', () => {
       silentLogger(),
       machine,
     )
-  const checkMember = async (join: string) => {
-    const given = configSchema().complete({ 'embedded-pd.join': join.split(',') })
-    return checkMemberAddress(await applyJoinList(given, machine), machine)
-  }
+  const checkMember = async (join: string) => checkMemberAddress(await withJoinList(join, {}), machine)
 
   it.each(['10.0.0.2:2379', 'db2:2379'])('is refused for a store whose PD is at %s', async (pd) => {
     await expect(checkStore({}, pd)).rejects.toMatchObject(refusal('server.addr'))
@@ -141,19 +136,21 @@ describe('a loopback address', () => {
   it.each(['127.0.0.1:2379', 'localhost:2379', '10.0.0.1:2379', 'db1:2379'])(
     'is accepted with PD at %s',
     async (pd) => {
-      expect(await checkStore({}, pd, ['127.0.0.1:1', '10.0.0.1:2'])).toBe(false)
+      expect(await checkStore({}, pd, ['127.0.0.1:1', '10.0.0.1:2']), 'hides its status port').toBe(false)
     },
   )
 
   it('is accepted if the stores on other machines are gone, as after a move of the cluster', async () => {
     await expect(checkStore({}, 'db1:2379', ['db2:1'])).rejects.toMatchObject(refusal('db2:1'))
-    expect(await checkStore({}, 'db1:2379', ['db2:1'], async () => false)).toBe(false)
+    const isPresent = async () => false
+    expect(await checkStore({}, 'db1:2379', ['db2:1'], isPresent), 'hides its status port').toBe(false)
   })
 
   it('is not advertised for the status port', async () => {
     const given = { 'server.addr': '10.0.0.1:1' }
-    expect(await checkStore(given, 'db2:2379')).toBe(true)
-    expect(await checkStore({ ...given, 'server.status-addr': '0.0.0.0:2' }, 'db2:2379')).toBe(false)
+    const hidesStatusPort = (config: Partial<Config>) => checkStore(config, 'db2:2379')
+    expect(await hidesStatusPort(given)).toBe(true)
+    expect(await hidesStatusPort({ ...given, 'server.status-addr': '0.0.0.0:2' })).toBe(false)
     const explicit = checkStore({ ...given, 'server.advertise-status-addr': 'localhost:2' }, 'db2:2379')
     await expect(explicit).rejects.toMatchObject(refusal('server.advertise-status-addr'))
   })

@@ -72,7 +72,7 @@ describe('applications sharing a cluster', () => {
 
     await cache.raw.deleteRange({}, { allowAll: true })
     expect(await keysOf(cache.raw.scan({}))).toEqual([])
-    expect((await keysOf((await ledger.snapshot()).scan())).length).toBe(3)
+    expect(await keysOf((await ledger.snapshot()).scan())).toEqual(names)
     expect(text(await (await tidb.snapshot()).get('t1'))).toBe('of TiDB')
   })
 

@@ -31,6 +31,7 @@ async function openNode({ config, ...options }: StorageNodeOptions = {}) {
   return { node, commitsInOnePhase }
 }
 
+// A one-phase commit has at most 4,096 keys and 1 MiB.
 it.each([
   [4096, 200, true],
   [4097, 1, false],
@@ -72,5 +73,5 @@ it('does not fall back to two phases for a valid read that arrives during a long
   )
   await sleep(0)
   await internalsOf(node.store).storage.get({ context, key: Buffer.from('other'), version: readTs })
-  expect((await prewritten).onePhaseCommitTs).not.toBe(0n)
+  expect((await prewritten).onePhaseCommitTs, 'it is 0 after a fallback').not.toBe(0n)
 })

@@ -3,6 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { status } from '@grpc/grpc-js'
 import { ClosedError } from '@stratakv/core'
 import { healthMethods } from '@stratakv/proto'
 import { HealthCheckRequest, HealthCheckResponse_ServingStatus as Status } from '@stratakv/proto/health'
@@ -123,7 +124,7 @@ describe('closing', () => {
       tikvMethods.rawGet,
       kvrpcpb.RawGetRequest.encode(kvrpcpb.RawGetRequest.create()),
     )
-    expect(failure.code).toBeGreaterThan(0)
+    expect(failure.code, 'the port is closed again').toBe(status.UNAVAILABLE)
     client[Symbol.dispose]()
   })
 

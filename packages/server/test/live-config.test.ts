@@ -48,8 +48,12 @@ describe('an online config change', () => {
     const config = new LiveConfig(schema, schema.complete())
     const onlineKeys = [...schema.keys].filter(([, { isOnline }]) => isOnline).map(([key]) => key)
     expect(onlineKeys).toContain('pessimistic-txn.pipelined')
-    for (const key of onlineKeys)
+    for (const key of onlineKeys) {
+      const { format, default: value } = schema.keys.get(key)!
+      await config.change({ [key]: (format as (value: unknown) => unknown)(value) })
+      // A value of the wrong type is rejected with the name of its key.
       await config.change({ [key]: 'true' }).catch((error) => expect(error.message).toContain(key))
+    }
   })
 
   it('reports when it was applied but not saved', async () => {

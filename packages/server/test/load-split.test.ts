@@ -11,7 +11,12 @@ const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
 
 type Request = (node: StorageNode, index: number) => Promise<unknown>
 
-/** Sends 80 requests per second for 8 s. Returns the split keys, and the read requests that PD was told of. */
+const requestsPerSecond = 80
+
+/**
+ * Sends requests for 8 s, evenly over the stored keys 0 to 99. Returns the split keys, and the read requests per second
+ * that PD was told of.
+ */
 async function run(request: Request, { isTxn = false, overrides = {} as ConfigInput } = {}) {
   await using simulated = await simulatedNode({ ...config, 'raftstore.pd-heartbeat-tick-interval': 2000, ...overrides })
   const { node, clock, pd, settle } = simulated
@@ -20,7 +25,8 @@ async function run(request: Request, { isTxn = false, overrides = {} as ConfigIn
   for (let version = 0; isTxn && version < 3; version++)
     await settle(node.txn((txn) => pairs.map(({ key, value }) => txn.put(key, value))))
   const load = async () => {
-    for (let count = 0; count < 640; count++) await Promise.all([request(node, (count * 37) % 100), sleep(clock, 12.5)])
+    for (let count = 0; count < 8 * requestsPerSecond; count++)
+      await Promise.all([request(node, (count * 37) % 100), sleep(clock, 1000 / requestsPerSecond)])
   }
   await settle(load())
   const states = node.store.regions.map(({ id }) => pd.regions.byId(id)!)
@@ -62,6 +68,8 @@ describe('load-based splitting', () => {
     ['a threshold of 0', ({ raw }, index) => raw.get(keyOf(index)), { 'split.qps-threshold': 0 }],
   ])('does not split for %s, but reports the requests to PD', async (_, request, overrides) => {
     const { keys, readRate } = await run(request, { overrides })
-    expect([keys, Math.round(readRate / 10)]).toEqual([[], 8])
+    expect(keys).toEqual([])
+    expect(readRate).toBeGreaterThanOrEqual(requestsPerSecond - 5)
+    expect(readRate).toBeLessThan(requestsPerSecond + 5)
   })
 })

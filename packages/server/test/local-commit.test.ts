@@ -34,10 +34,14 @@ describe.each([1, 2] as const)('a local commit in API V%i', (apiVersion) => {
 
   it('follows a split, and leaves a transaction in two regions to the client', async () => {
     const { node, outcomes, put } = await openClient()
-    await put('a', 'z')
+    const outcomeOf = (...keys: string[]) => put(...keys).then(() => outcomes.splice(0))
+    expect(await outcomeOf('a', 'z')).toEqual(['committed'])
+
     await node.store.split(node.store.regions[0]!, [encodeKey(bytes(apiVersion === 2 ? 'x\0\0\0m' : 'm'))])
-    for (const keys of [['b'], ['c'], ['y'], ['d', 'x']]) await put(...keys)
-    expect(outcomes).toEqual(['committed', 'no-effect', 'committed', 'committed', 'no-effect'])
+    expect(await outcomeOf('b'), 'with the route from before the split').toEqual(['no-effect'])
+    expect(await outcomeOf('c'), 'in the left region').toEqual(['committed'])
+    expect(await outcomeOf('y'), 'in the right region').toEqual(['committed'])
+    expect(await outcomeOf('d', 'x'), 'in both regions').toEqual(['no-effect'])
     expect(await (await node.snapshot()).batchGet([...'abcdxyz'])).toEqual(new Array(7).fill(bytes('value')))
   })
 

@@ -16,6 +16,7 @@ it.each([[0x61], [0x12, 0x34, 0x56], [0xab, 0xcd, 0x01]])('redacts a key that be
       new DefaultNotFoundError(key, 10n),
       new TxnLockNotFoundError(10n, 11n, key),
     ].map((error) => redactKeys(String(error)))
+  // The messages do not depend on the key.
   expect(errorsWith(Uint8Array.from(bytes))).toEqual(errorsWith(Uint8Array.of(0xee, 0x99)))
   expect(errorsWith(Uint8Array.from(bytes))[0]).toContain('key ? is not in region 42 [?, ?)')
 })

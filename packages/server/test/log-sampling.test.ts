@@ -7,15 +7,19 @@ it('logs a warning 100 times a minute, and then reports how many it has dropped'
   const logged: [string, LogFields | undefined][] = []
   const warn = (message: string, fields?: LogFields) => void logged.push([message, fields])
   const logger = samplingLogger({ ...silentLogger(), warn }, { now: () => now })
-  for (let count = 0; count < 130; count++) logger.warn('flood')
+  const [limit, excess] = [100, 30]
+  for (let count = 0; count < limit + excess; count++) logger.warn('flood')
+  expect(logged.splice(0)).toEqual(new Array(limit).fill(['flood', undefined]))
+
+  // Each message and component has its own limit.
   logger.warn('other')
   logger.warn('flood', { component: 'audit' })
-  now = 60_000
-  logger.warn('flood', { peer: 'a' })
-  expect(logged.slice(99)).toEqual([
-    ['flood', undefined],
+  expect(logged.splice(0)).toEqual([
     ['other', undefined],
     ['flood', { component: 'audit' }],
-    ['flood', { peer: 'a', omitted: 30 }],
   ])
+
+  now = 60_000
+  logger.warn('flood', { peer: 'a' })
+  expect(logged).toEqual([['flood', { peer: 'a', omitted: excess }]])
 })

@@ -37,7 +37,8 @@ describe('the budgets of memory-usage-limit', () => {
     const { blockCacheBytes, memtableBytes, maxResponseBytes, maxRecordCacheBytes } = memoryBudgets(config)
     const engineBytes = blockCacheBytes + config['rocksdb.defaultcf.max-write-buffer-number'] * memtableBytes
     const requestBytes = config['storage.scheduler-pending-write-threshold'] + maxResponseBytes
-    expect(MiB(128) + engineBytes + requestBytes + maxRecordCacheBytes).toBeLessThanOrEqual(MiB(limitMiB))
+    const baseBytes = MiB(128)
+    expect(baseBytes + engineBytes + requestBytes + maxRecordCacheBytes).toBeLessThanOrEqual(MiB(limitMiB))
   })
 
   it('reject memtables that could outgrow the limit', () => {

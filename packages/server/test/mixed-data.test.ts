@@ -21,6 +21,7 @@ async function keysOf(pairs: AsyncIterable<{ key: Uint8Array }>): Promise<Uint8A
 }
 
 describe.each(['embedded', 'remote'])('the %s client of an API V1 store with both kinds of data', (kind) => {
+  /** A store with two raw keys and two versions of one transactional key. `storedKey` is how one of these is stored. */
   async function open() {
     const calls: string[] = []
     const recorder = defineModule({
@@ -52,7 +53,7 @@ describe.each(['embedded', 'remote'])('the %s client of an API V1 store with bot
     expect(await keysOf(raw.scan({}, { pageSize: 1, limit: 2 }))).toEqual(expected)
     expect(await keysOf(raw.reverseScan({}, { limit: 2 }))).toEqual(expected.toReversed())
     expect((await raw.batchScan([{}], 2))[0]!.map(({ key }) => key)).toEqual(expected)
-    expect(await keysOf(raw.scan({}, unguarded))).toHaveLength(4)
+    expect(await keysOf(raw.scan({}, unguarded)), 'with the two transactional versions').toHaveLength(4)
   })
 
   it('rejects every call that would include transactional data', async () => {

@@ -83,7 +83,8 @@ describe('a rejection', () => {
         { status: 'fulfilled' },
       ])
     }
-    expect([await node.raw.get('frozen'), await (await node.snapshot()).get('frozen')]).toEqual([undefined, undefined])
+    expect(await node.raw.get('frozen')).toBeUndefined()
+    expect(await (await node.snapshot()).get('frozen')).toBeUndefined()
   })
 
   it('has a response for every command of a batch, and is no definite failure for a retry', async () => {
@@ -103,6 +104,8 @@ describe('a rejection', () => {
       .filter(({ cmd }) => Reflect.get(cmd!.value, 'regionError'))
       .map(({ cmd }) => cmd!.case)
     expect(withRegionError.sort()).toEqual(['checkSecondaryLocks', 'commit', 'rawBatchGet', 'rawBatchScan', 'rawScan'])
+
+    // An earlier attempt may have written, so a retry gets a region error instead of a key error.
     const value = PrewriteRequest.create({ context: Context.create({ isRetryRequest: true }) })
     expect(await batch([{ cmd: { case: 'prewrite', value } }])).toMatchObject([
       { cmd: { value: { errors: [], regionError: {} } } },
@@ -182,12 +185,11 @@ describe('a custom command', () => {
       implementAppend(context)
       context.command(read, async (_, { key, client }) => text(await client.raw.get(key)))
     }, apiVersion)
-    expect([await node.call(append, 'k', 'a'), await remote.call(append, 'k', 'b')]).toEqual(['a', 'ab'])
+    expect(await node.call(append, 'k', 'a')).toBe('a')
+    expect(await remote.call(append, 'k', 'b')).toBe('ab')
     await node.raw.put('r', 'raw')
-    expect([await remote.call(read, 'r', undefined), await remote.call(read, '', undefined)]).toEqual([
-      'raw',
-      undefined,
-    ])
+    expect(await remote.call(read, 'r', undefined)).toBe('raw')
+    expect(await remote.call(read, '', undefined)).toBeUndefined()
     await expect(remote.call(append, 'k', '')).rejects.toMatchObject({ name: 'ServerError', text: 'nothing to append' })
     await expect(remote.call({ ...append, name: 'other' }, 'k', '')).rejects.toThrow('has the command other')
   })
@@ -196,7 +198,8 @@ describe('a custom command', () => {
     const { node, pd, batch } = await start(implementAppend)
     await node.store.pdHttp.callV2('POST', '/keyspaces/id', { name: 'shop', id: 7 })
     await using shop = await connect({ pd: [pd], keyspace: 'shop' })
-    expect([await node.call(append, 'k', 'a'), await shop.call(append, 'k', 'b')]).toEqual(['a', 'b'])
+    expect(await node.call(append, 'k', 'a')).toBe('a')
+    expect(await shop.call(append, 'k', 'b'), 'without the value of the default keyspace').toBe('b')
     // Access control would take this for a reverse range in keyspace 6.
     const ranges = [{ startKey: keyspaceKey('txn', 7, emptyBytes), endKey: keyspaceKey('txn', 6, emptyBytes) }]
     const value = RawCoprocessorRequest.create({ coprName: 'append', ranges })
@@ -221,22 +224,23 @@ describe('a custom command', () => {
     losesResponse = true
     await expect(remote.call(append, 'k', 'a')).rejects.toMatchObject({ name: 'UndeterminedError' })
     losesResponse = true
-    expect(await remote.call({ ...append, isIdempotent: true }, 'k', 'b')).toBe('abb')
+    expect(await remote.call({ ...append, isIdempotent: true }, 'k', 'b'), 'a ran once, and b twice').toBe('abb')
   })
 
   it('is retried while the store refuses connections', async () => {
     const { pd, address } = await start(implementAppend)
     const socketError = Object.assign(new Error('refused'), { code: 'ECONNREFUSED' })
     const connectSocket = Socket.prototype.connect
-    let refusalCount = 0
+    const refusalCount = 2
+    let attemptCount = 0
     const spy = vi.spyOn(Socket.prototype, 'connect').mockImplementation(function (this: Socket, ...args) {
-      const isRefused = JSON.stringify(args).includes(address.split(':')[1]!) && refusalCount++ < 2
+      const isRefused = JSON.stringify(args).includes(address.split(':')[1]!) && attemptCount++ < refusalCount
       return isRefused ? this.destroy(socketError) : Reflect.apply(connectSocket, this, args)
     })
     onTestFinished(() => spy.mockRestore())
     await using client = await connect({ pd: [pd], keyspace: 'DEFAULT' })
     expect(await client.call(append, 'k', 'a')).toBe('a')
-    expect(refusalCount).toBe(3)
+    expect(attemptCount).toBe(refusalCount + 1)
   })
 
   it('is undetermined if only a call of its handler was not sent', async () => {
@@ -298,6 +302,7 @@ it.each([1, 2] as const)('decodes what an observer receives, with API V%i', asyn
   const keyOf = (key: Uint8Array) => text(apiVersion === 2 ? splitKeyspaceKey(key)?.userKey : key)
   const format = (change: DataChange) =>
     `${change.kind} ${change.type} ${change.type === 'delete-range' ? [change.start, change.end].map(keyOf) : [keyOf(change.key), change.value?.length]}`
+  // A put shows its key and the length of its value. A long value is not part of the write that commits it in two phases.
   await expect
     .poll(() => changes.map(format))
     .toEqual([

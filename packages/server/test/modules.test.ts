@@ -5,6 +5,7 @@ import {
   type HttpAccess,
   type MethodBinding,
   type PlacementDriver,
+  rpcStatus,
   ServerIsBusyError,
   silentLogger,
   textResponse,
@@ -85,9 +86,11 @@ function tracing(name: string, events: string[]): Module {
     return trace('setup')()
   })
 }
+/** The events of a start, followed by their undoing in reverse. */
 const startAndStop = (started: string[]) => [...started, ...started.toReversed().map((event) => `undo ${event}`)]
 const hooks = ['setup', 'beforeStart', 'onStart', 'onServe'] as const
 const allEvents = startAndStop(hooks.flatMap((hook) => [`${hook} a`, `${hook} b`]))
+/** A module that runs `work` in one hook. */
 const running = (name: string, hook: (typeof hooks)[number], work: () => unknown) =>
   named(name, (node) => (hook === 'setup' ? work() : node[hook](work)))
 
@@ -106,6 +109,7 @@ describe('the lifecycle of modules', () => {
     const node = await open(tracing('a', events), tracing('b', events))
     const [endpoints] = await Promise.all([node.serve(), node.close()])
     expect(events).toEqual(allEvents)
+    // Both ports can be bound again.
     await freeAddress(endpoints.store)
     await freeAddress(endpoints.pd)
   })
@@ -428,14 +432,19 @@ describe('services and routes', () => {
       route('/all', { port: 'all' }),
     )
     await using served = await serveTestNode(withStatusPort, { modules: [routes, named('late', (node) => node)] })
-    const statuses = (address: string | undefined) =>
-      Promise.all(
-        ['status', 'pd-only', 'all', 'late'].map(async (path) => (await fetch(`http://${address}/${path}`)).status),
-      )
-    expect(await statuses(served.endpoints.status)).toEqual([200, 404, 200, 404])
-    expect(await statuses(served.endpoints.pd)).toEqual([404, 200, 200, 404])
+    const statuses = async (address: string | undefined) => {
+      const get = async (path: string) => (await fetch(`http://${address}/${path}`)).status
+      return {
+        status: await get('status'),
+        pdOnly: await get('pd-only'),
+        all: await get('all'),
+        late: await get('late'),
+      }
+    }
+    expect(await statuses(served.endpoints.status)).toEqual({ status: 200, pdOnly: 404, all: 200, late: 404 })
+    expect(await statuses(served.endpoints.pd)).toEqual({ status: 404, pdOnly: 200, all: 200, late: 404 })
     served.node.module<ModuleContext>('late').route(route('/late'))
-    expect(await statuses(served.endpoints.status)).toEqual([200, 404, 200, 200])
+    expect(await statuses(served.endpoints.status)).toEqual({ status: 200, pdOnly: 404, all: 200, late: 200 })
   })
 
   it('opens no status port without a route on it', async () => {
@@ -449,15 +458,20 @@ describe('services and routes', () => {
     const modules = [routing('routes', ...routes), named('auth', (node) => node.auth)]
     await using served = await serveTestNode({ ...withStatusPort, 'dashboard.access': 'token' }, { modules })
     const auth = served.node.module<ModuleContext['auth']>('auth')
-    const statuses = (headers: Record<string, string>) =>
-      Promise.all(
-        routes.map(async ({ path }) => (await fetch(`http://${served.endpoints[port]}${path}`, { headers })).status),
-      )
+    const refusals = async (headers: Record<string, string>) => {
+      const refused: Record<string, number> = {}
+      for (const { path } of routes) {
+        const { status } = await fetch(`http://${served.endpoints[port]}${path}`, { headers })
+        if (status !== 200) refused[path] = status
+      }
+      return refused
+    }
     expect(auth.isRequired(port)).toBe(true)
-    expect(await statuses({})).toEqual([200, 200, 200, 401, 401])
-    expect(await statuses({ authorization: `Bearer ${await auth.token()}` })).toEqual([200, 200, 200, 200, 200])
+    // A route without an access level is for administrators.
+    expect(await refusals({})).toEqual({ '/admin': 401, '/undefined': 401 })
+    expect(await refusals({ authorization: `Bearer ${await auth.token()}` })).toEqual({})
     const cookie = (await auth.createSession(await auth.token()))!.split(';')[0]!
-    expect(await statuses({ cookie })).toEqual([200, 200, 200, 200, 200])
+    expect(await refusals({ cookie })).toEqual({})
     expect(await auth.createSession('wrong')).toBeUndefined()
   })
 
@@ -515,7 +529,7 @@ describe('config keys of a module', () => {
     await node.changeConfig({ 'limits.rate': '4KiB' })
     await expect(node.changeConfig({ 'limits.rate': '0B' })).rejects.toHaveProperty('code', 'SERVER_CONFIG_CHANGE')
     await expect(node.changeConfig({ 'limits.window': '2s' })).rejects.toHaveProperty('code', 'SERVER_CONFIG_CHANGE')
-    expect(node.module(limits)).toEqual([2048, 4096])
+    expect(node.module(limits), 'the rates that the module has seen').toEqual([2048, 4096])
     expect(await readFile(configFile, 'utf8')).toContain('rate = "4KiB"')
     expect(errors).toEqual([{ error: 'Error: broken' }])
     await node.close()
@@ -605,9 +619,13 @@ describe('mistakes in an extension', () => {
     await served.node.raw.get('k')
     isBroken = true
     const request = kvrpcpb.RawGetRequest.create({ context: served.route.context, key: bytes('k') })
-    expect((await served.store.failure(tikvMethods.rawGet, tikvMethods.rawGet.request.encode(request))).code).toBe(13)
+    const failure = await served.store.failure(tikvMethods.rawGet, tikvMethods.rawGet.request.encode(request))
+    expect(failure.code).toBe(rpcStatus.internal)
     const line = expect.stringMatching(new RegExp(`^module mine: .*/RawGet failed .*${reason}`))
-    expect(lines.filter((each) => each.includes('interceptor'))).toEqual([line, line])
+    expect(
+      lines.filter((each) => each.includes('interceptor')),
+      'for the embedded and the gRPC call',
+    ).toEqual([line, line])
   })
 
   it('reserves the paths of PD, and no others', async () => {

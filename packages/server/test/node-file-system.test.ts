@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type NativeBackendLoader, openNodeFileSystem } from '../src/parts/node-file-system.ts'
 import { bytes } from './support/test-node.ts'
 
-function listening(): { logger: Logger; lines: string[] } {
+function capturedLog(): { logger: Logger; lines: string[] } {
   const lines: string[] = []
   const logAt = (level: string) => (message: string, fields?: object) => {
     lines.push(`${level} ${message} ${JSON.stringify(fields)}`)
@@ -49,24 +49,24 @@ describe('storage.io-backend', () => {
   })
 
   it('auto selects native if available, otherwise node with the reason', async () => {
-    const [here, there] = [listening(), listening()]
+    const [withNative, withoutNative] = [capturedLog(), capturedLog()]
     const { find, events } = present()
-    const disk = await openNodeFileSystem('auto', { logger: here.logger, loadNativeBackend: find })
-    expect(here.lines).toEqual([])
+    const disk = await openNodeFileSystem('auto', { logger: withNative.logger, loadNativeBackend: find })
+    expect(withNative.lines).toEqual([])
     disk.logBackend()
     await disk.close()
     expect(events).toEqual(['open native', 'close'])
-    expect(here.lines).toEqual(['info file I/O backend {"backend":"native"}'])
+    expect(withNative.lines).toEqual(['info file I/O backend {"backend":"native"}'])
 
-    ;(await openNodeFileSystem('auto', { logger: there.logger, loadNativeBackend: absent })).logBackend()
-    expect(there.lines).toEqual([
+    ;(await openNodeFileSystem('auto', { logger: withoutNative.logger, loadNativeBackend: absent })).logBackend()
+    expect(withoutNative.lines).toEqual([
       'info file I/O backend {"backend":"node","reason":"there is no binary for this machine"}',
     ])
   })
 
   it('an explicitly requested backend that is unavailable fails startup, with the build command', async () => {
     for (const backend of ['native', 'native-direct', 'native-uring'] as const) {
-      const { logger, lines } = listening()
+      const { logger, lines } = capturedLog()
       const rejection = await openNodeFileSystem(backend, { logger, loadNativeBackend: absent }).catch(
         (error: unknown) => error,
       )
@@ -77,14 +77,15 @@ describe('storage.io-backend', () => {
   })
 
   it('node does not load the native backend', async () => {
-    const { logger, lines } = listening()
+    const { logger, lines } = capturedLog()
     const { find, events } = present()
     ;(await openNodeFileSystem('node', { logger, loadNativeBackend: find })).logBackend()
-    expect([events, lines.length]).toEqual([[], 1])
+    expect(events).toEqual([])
+    expect(lines).toEqual([expect.stringContaining('"backend":"node"')])
   })
 
   it('warns when the kernel does not support the requested backend', async () => {
-    const { logger, lines } = listening()
+    const { logger, lines } = capturedLog()
     const { find } = present('io_uring is unavailable: EPERM')
     ;(await openNodeFileSystem('native-uring', { logger, loadNativeBackend: find })).logBackend()
     expect(lines).toEqual(['warn file I/O backend {"backend":"native","reason":"io_uring is unavailable: EPERM"}'])
@@ -109,7 +110,7 @@ describe('a node', () => {
 
   it('keeps its data across backends, locks out other backends, and logs its backend when serving', async () => {
     const backends: IoBackend[] = ['auto', 'node', 'native', 'native-direct', 'native-uring']
-    const { logger, lines } = listening()
+    const { logger, lines } = capturedLog()
     let opened = 0
     for (const backend of backends) {
       if (installed === undefined && backend.startsWith('native')) {

@@ -233,7 +233,7 @@ describe('a part factory', () => {
     })
     await using node = await StorageNode.open({ config: inMemory, parts: { flowControl } })
     await node.raw.put('key', 'value')
-    expect(keys).toHaveLength(2)
+    expect(keys, 'the rejected attempt and its retry').toHaveLength(2)
   })
 
   it('can replace the cluster records of the default PD', async () => {
@@ -372,7 +372,7 @@ describe('a faulty part', () => {
     await using node = await StorageNode.open({ config: inMemory, parts: { flowControl } })
     await expect(node.raw.put('key', 'value')).rejects.toThrow(new RegExp(`${method} .flowControl.*got ${result}`))
     await expect(node.txn((txn) => txn.put('key', 'value'))).rejects.toThrow('flowControl')
-    if (method === 'admit') expect(count).toBe(2)
+    if (method === 'admit') expect(count, 'one attempt for each of the two writes').toBe(2)
   })
 
   it.each<[string, () => unknown]>([

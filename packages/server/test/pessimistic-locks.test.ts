@@ -23,6 +23,7 @@ import { anyPorts, bytes } from './support/test-node.ts'
 // KvPessimisticLock, message by message. The test decides how each wait for a lock ends.
 
 const address = 'store:1'
+const noWait = { waitTimeout: -1 }
 let waits: { readonly wait: LockWait; readonly end: (end: LockWaitResult) => void }[]
 let context: kvrpcpb.Context
 let rpc: Rpc
@@ -75,6 +76,7 @@ afterEach(() => close())
 const toLock = (key: string, fields: Partial<kvrpcpb.Mutation> = {}) =>
   kvrpcpb.Mutation.create({ op: kvrpcpb.Op.PessimisticLock, key: bytes(key), ...fields })
 
+/** A request that locks one key for each letter of `keys`. */
 function lockRequest(startVersion: bigint, keys: string, fields: Partial<kvrpcpb.PessimisticLockRequest> = {}) {
   return kvrpcpb.PessimisticLockRequest.create({
     context,
@@ -90,6 +92,7 @@ function lockRequest(startVersion: bigint, keys: string, fields: Partial<kvrpcpb
 const lock = async (...parameters: Parameters<typeof lockRequest>) =>
   rpc.unary(address, tikvMethods.kvPessimisticLock, lockRequest(...parameters))
 
+/** Commits a value at `startVersion + 1`. */
 async function write(startVersion: bigint, key: string, value: string): Promise<void> {
   const mutations = [kvrpcpb.Mutation.create({ op: kvrpcpb.Op.Put, key: bytes(key), value: bytes(value) })]
   const prewrite = { context, mutations, primaryLock: bytes(key), startVersion, lockTtl: 3000 }
@@ -101,28 +104,33 @@ async function write(startVersion: bigint, key: string, value: string): Promise<
 describe('KvPessimisticLock', () => {
   it('returns only the requested information about the keys', async () => {
     await write(1n, 'a', 'v')
-    const logged = async (fields: Partial<kvrpcpb.PessimisticLockRequest>) => {
+    const lockAndReturn = async (fields: Partial<kvrpcpb.PessimisticLockRequest>) => {
       const { values, notFounds, errors, regionError } = await lock(5n, 'ab', fields)
-      expect([errors, regionError]).toEqual([[], undefined])
+      expect(errors).toEqual([])
+      expect(regionError).toBeUndefined()
       return { values, notFounds }
     }
-    expect(await logged({})).toEqual({ values: [], notFounds: [] })
-    expect(await logged({ returnValues: true })).toEqual({ values: [bytes('v'), bytes('')], notFounds: [false, true] })
-    expect(await logged({ checkExistence: true })).toEqual({ values: [], notFounds: [false, true] })
+    expect(await lockAndReturn({})).toEqual({ values: [], notFounds: [] })
+    expect(await lockAndReturn({ returnValues: true })).toEqual({
+      values: [bytes('v'), bytes('')],
+      notFounds: [false, true],
+    })
+    expect(await lockAndReturn({ checkExistence: true })).toEqual({ values: [], notFounds: [false, true] })
   })
 
   it('returns one error for all keys, in the field that clients check', async () => {
     await write(5n, 'a', 'v')
     const error = async (...parameters: Parameters<typeof lockRequest>) => {
       const { errors, regionError } = await lock(...parameters)
-      expect([errors.length, regionError]).toEqual([1, undefined])
+      expect(errors).toHaveLength(1)
+      expect(regionError).toBeUndefined()
       return errors[0]!
     }
     expect(await error(4n, 'ab')).toMatchObject({ conflict: { conflictCommitTs: 6n } })
     const insert = { mutations: [toLock('a', { assertion: kvrpcpb.Assertion.NotExist })] }
     expect(await error(7n, 'a', insert)).toMatchObject({ alreadyExist: { key: bytes('a') } })
     await lock(8n, 'a')
-    expect(await error(9n, 'a', { waitTimeout: -1 })).toMatchObject({ locked: { lockVersion: 8n, lockTtl: 3000 } })
+    expect(await error(9n, 'a', noWait)).toMatchObject({ locked: { lockVersion: 8n, lockTtl: 3000 } })
     expect(waits).toEqual([])
   })
 
@@ -145,14 +153,15 @@ describe('KvPessimisticLock', () => {
     await lock(5n, 'abc')
     const range = { startKey: bytes('b'), endKey: bytes('c') }
     await rpc.unary(address, tikvMethods.unsafeDestroyRange, kvrpcpb.UnsafeDestroyRangeRequest.create(range))
-    expect((await lock(6n, 'b', { waitTimeout: -1 })).errors).toEqual([])
-    expect((await lock(6n, 'c', { waitTimeout: -1 })).errors).toMatchObject([{ locked: { lockVersion: 5n } }])
+    expect((await lock(6n, 'b', noWait)).errors).toEqual([])
+    expect((await lock(6n, 'c', noWait)).errors).toMatchObject([{ locked: { lockVersion: 5n } }])
   })
 
   it('accepts a very large number of keys', async () => {
     const mutations = Array.from({ length: 100_000 }, (_, index) => toLock(String(index)))
     const { errors, regionError } = await lock(5n, 'p', { mutations })
-    expect([errors, regionError]).toEqual([[], undefined])
+    expect(errors).toEqual([])
+    expect(regionError).toBeUndefined()
   })
 })
 
@@ -224,20 +233,21 @@ describe('a request that waits for a lock', () => {
     const get = kvrpcpb.GetRequest.create({ context, key: bytes('a'), version: 9n })
     const send = (requestIds: number[], requests: BatchCommandsRequest['requests']) =>
       stream.write(BatchCommandsRequest.create({ requestIds, requests }))
+    const [firstLockId, secondLockId, getId] = [1, 2, 3]
     send(
-      [1, 2],
+      [firstLockId, secondLockId],
       [
         { cmd: { case: 'pessimisticLock', value: lockRequest(6n, 'a') } },
         { cmd: { case: 'pessimisticLock', value: lockRequest(7n, 'a') } },
       ],
     )
-    send([3], [{ cmd: { case: 'get', value: get } }])
+    send([getId], [{ cmd: { case: 'get', value: get } }])
     await flushPromises()
-    expect(responded).toEqual([3])
+    expect(responded).toEqual([getId])
     waits[0]!.end({ type: 'timeout' })
     await flushPromises()
     await flushPromises()
-    expect(responded).toEqual([3, 1])
+    expect(responded).toEqual([getId, firstLockId])
     client.abort()
     await flushPromises()
     expect(waits[1]!.wait.signal?.aborted).toBe(true)

@@ -34,7 +34,8 @@ describe('the Raft log of a node', () => {
     expect(await directories()).toEqual(['LOCK', 'RUNS', 'STRATAKV', 'kv', 'pd', 'raft', 'snap'])
     expect(await parts()).toEqual(['kv', 'pd', 'raft'])
     await using node = await open()
-    expect([text(await node.raw.get('a')), text(await node.raw.get('b'))]).toEqual(['1', '2'])
+    expect(text(await node.raw.get('a'))).toBe('1')
+    expect(text(await node.raw.get('b'))).toBe('2')
     expect(await directories()).toEqual(['LOCK', 'RUNS', 'STRATAKV', 'kv', 'pd', 'raft-engine', 'snap'])
   })
 

@@ -13,12 +13,12 @@ it('a standalone RaftStore has the same default options as a node', () => {
 it('the Raft log is limited to 1/16 of the disk, in files small enough to purge', () => {
   const sizesOn = (diskBytes: number) => {
     const { purgeThreshold, targetFileSize } = raftEngineOptions(configSchema().complete(), '/log', diskBytes)
-    return [purgeThreshold, targetFileSize]
+    return { purgeThreshold, targetFileSize }
   }
-  expect(sizesOn(GiB(1000))).toEqual([GiB(10), MiB(128)])
-  expect(sizesOn(GiB(4))).toEqual([MiB(256), MiB(64)])
-  expect(sizesOn(MiB(128))).toEqual([MiB(8), MiB(2)])
-  expect(sizesOn(MiB(16))).toEqual([MiB(2), MiB(0.5)])
+  expect(sizesOn(GiB(4))).toEqual({ purgeThreshold: GiB(4) / 16, targetFileSize: MiB(64) })
+  expect(sizesOn(MiB(128))).toEqual({ purgeThreshold: MiB(128) / 16, targetFileSize: MiB(2) })
+  expect(sizesOn(GiB(1000)), 'the maximum').toEqual({ purgeThreshold: GiB(10), targetFileSize: MiB(128) })
+  expect(sizesOn(MiB(16)), 'the minimum').toEqual({ purgeThreshold: MiB(2), targetFileSize: MiB(0.5) })
 })
 
 it("an explicit leader schedule limit applies even if it equals PD's default", () => {

@@ -43,5 +43,8 @@ it('a node does not load the parts and modules that it does not use', { tags: ['
     .trim()
     .split('\n')
     .map((line) => optional.filter((name) => line.includes(name)))
-  expect(loaded).toEqual([[], ['pessimistic-lock', 'change-feed']])
+  expect(loaded).toHaveLength(2)
+  const [byMinimalNode, byDefaultNode] = loaded
+  expect(byMinimalNode).toEqual([])
+  expect(byDefaultNode, 'with the memory engine').toEqual(['pessimistic-lock', 'change-feed'])
 })

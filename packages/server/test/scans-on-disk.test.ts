@@ -119,6 +119,7 @@ it.each(['txn', 'raw'] as const)('catches up on the %s changes among older versi
     }
     return changes
   }
+  // Starting from the last change before round 6, the feed has exactly the changes of the later rounds.
   const [before] = (await read(1n, (line) => line === expected[0])).slice(-2)
   const changes = await read(before!.timestamp, (line) => line === expected.at(-1))
   expect(changes.map(({ line }) => line)).toEqual(expected)

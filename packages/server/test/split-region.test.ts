@@ -39,7 +39,8 @@ it('splits a region at the requested keys, and returns the new regions', async (
     encodeBytes(bytes('a')),
   )
   const halves = await split({ context: last, splitKey: bytes('raw'), isRawKv: true })
-  expect([halves.left?.endKey, halves.right?.startKey]).toEqual([bytes('raw'), bytes('raw')])
+  expect(halves.left?.endKey, 'a raw key is not encoded').toEqual(bytes('raw'))
+  expect(halves.right?.startKey).toEqual(bytes('raw'))
   // The regions of the first split are not news to a client that has the epoch from that split.
   const staleAgain = await split({ context: last, splitKey: bytes('x') })
   expect(staleAgain.regionError?.epochNotMatch?.currentRegions).toEqual([halves.right, halves.left])

@@ -40,7 +40,7 @@ it('a store reports its address, start time and health to PD', async () => {
     { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'] },
   )
   const monitorDelay = () => ({ take: () => ({ p99Ms: 3, maxMs: 4 }), close() {} })
-  const config = { 'server.labels': { zone: 'a', host: 'b' } }
+  const config = { 'server.labels': { zone: 'a', host: 'b' }, 'server.advertise-addr': '127.0.0.1:20161' }
   const node = await openSimulated(
     { clock, random, config },
     { placementDriver: () => placementDriver, eventLoop: () => ({ schedule: queueMicrotask, monitorDelay }) },
@@ -49,6 +49,7 @@ it('a store reports its address, start time and health to PD', async () => {
   await node.raw.get('key')
   await clock.advance(node.config['raftstore.pd-store-heartbeat-tick-interval'])
   const { meta, stats } = placementDriver.storeRecord(node.store.storeId)!
+  expect(meta.address).toBe('127.0.0.1:20161')
   expect(meta.labels).toEqual([
     { key: 'zone', value: 'a' },
     { key: 'host', value: 'b' },

@@ -19,7 +19,7 @@ import { internalsOf } from '@stratakv/server/internal'
 import { prometheusTelemetry } from '@stratakv/telemetry'
 import { flushPromises, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { createReferenceChecksum } from '@stratakv/wasm'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createRawCommands } from '../../tikv-service/src/raw-commands.ts'
 import { createTxnCommands } from '../../tikv-service/src/txn-commands.ts'
 import { blames } from './support/composition.ts'
@@ -140,9 +140,16 @@ describe('a store with custom parts', () => {
     }
     const opened = await open({ placementDriver: () => listening, listener: () => ({ address: 'db1:20160' }) })
     expect(received).toEqual(['region', 'store'])
+    // After the first ones, the store reports every 10 s, and its region every 60 s.
     await clock.advance(60_000)
-    expect(received.filter((name) => name === 'store')).toHaveLength(7)
-    expect(received.filter((name) => name === 'region')).toHaveLength(2)
+    expect(received.filter((name) => name === 'store')).toHaveLength(1 + 6)
+    expect(received.filter((name) => name === 'region')).toHaveLength(1 + 1)
+    expect(placementDriver.storeRecord(opened.store.storeId)!.stats).toMatchObject({
+      capacityBytes: opened.store.diskSpace.capacityBytes,
+      availableBytes: expect.toSatisfy((bytes: number) => bytes > 0),
+    })
+
+    received.length = 0
     await opened.serve()
     expect(await placementDriver.store(opened.store.storeId)).toMatchObject({
       address: 'db1:20160',
@@ -152,7 +159,7 @@ describe('a store with custom parts', () => {
     await opened.close()
     await clock.advance(60_000)
     // The last heartbeat marks the store as busy, so that it gets no more leaders.
-    expect(received.slice(9)).toEqual(['store'])
+    expect(received).toEqual(['store'])
   })
 
   it('rejects a durable engine without a durable log', async () => {
@@ -181,8 +188,10 @@ describe('a store with custom parts', () => {
     await clock.advance(20_000)
     expect(warnings).toEqual(['store heartbeat failed', 'store heartbeat failed'])
     isDown = false
+    const heartbeats = vi.spyOn(placementDriver, 'storeHeartbeat')
     await clock.advance(20_000)
     expect(warnings).toHaveLength(2)
+    expect(heartbeats).toHaveBeenCalledTimes(2)
   })
 
   it('closes the engine when the start fails', async () => {

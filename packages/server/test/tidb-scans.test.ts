@@ -14,7 +14,7 @@ it("on API V2, an open V1 scan from one of TiDB's prefixes stays in that prefix"
   for (const key of ['m1', 'm2', 'm3', 't1', 't2']) await settle(tidb.txn((txn) => txn.put(key, 'value')))
   await settle(node.txn((txn) => txn.put('other', 'value')))
   await settle(tidb.close())
-  const scan = async (start: string, reverse: boolean, apiVersion = 0) => {
+  const scan = async (start: string, { reverse = false, apiVersion = 0 } = {}) => {
     const region = (await pd.regionByKey(encodeKey(bytes(start))))!.region
     const context = { kv: { regionId: region.id }, apiVersion }
     const version = await pd.timestamps(1)
@@ -28,16 +28,16 @@ it("on API V2, an open V1 scan from one of TiDB's prefixes stays in that prefix"
     })
     return pairs.map(({ key }) => new TextDecoder().decode(key))
   }
-  expect(await scan('m3', true)).toEqual(['m2', 'm1'])
-  expect(await scan('m2', false)).toEqual(['m2', 'm3'])
-  expect(await scan('t3', true)).toEqual(['t2', 't1'])
-  expect(await scan('t', false)).toEqual(['t1', 't2'])
-  await expect(scan('x', false)).rejects.toThrow(/range/i)
-  await expect(scan('m', false, 2)).rejects.toThrow(/range/i)
+  expect(await scan('m3', { reverse: true })).toEqual(['m2', 'm1'])
+  expect(await scan('m2')).toEqual(['m2', 'm3'])
+  expect(await scan('t3', { reverse: true })).toEqual(['t2', 't1'])
+  expect(await scan('t')).toEqual(['t1', 't2'])
+  await expect(scan('x')).rejects.toThrow(/range/i)
+  await expect(scan('m', { apiVersion: 2 })).rejects.toThrow(/range/i)
 
   // The edge of the prefix now lies outside the region.
   await settle(store.split((await pd.regionByKey(encodeKey(bytes('m2'))))!.region, [encodeKey(bytes('m2'))]))
   await world.clock.advance(5000)
-  expect(await scan('m4', true)).toEqual(['m3', 'm2'])
-  expect(await scan('m1', false)).toEqual(['m1'])
+  expect(await scan('m4', { reverse: true })).toEqual(['m3', 'm2'])
+  expect(await scan('m1')).toEqual(['m1'])
 })

@@ -77,6 +77,7 @@ it('a request over a limit that TiKV lacks is logged and counted, and an ordinar
   const put = (fields: object) =>
     store.call(tikvMethods.rawPut, kvrpcpb.RawPutRequest.create({ context, key, ...fields }))
 
+  // Three requests exceed the limits on the response size, the request size and the timestamp. TiKV limits keys too.
   const request = kvrpcpb.RawBatchGetRequest.create({ context, keys: Array(110).fill(key) })
   // client-go would take an error in a pair for data.
   expect(await store.call(tikvMethods.rawBatchGet, request)).toMatchObject({

@@ -21,6 +21,7 @@ const { Action, Assertion, AssertionLevel, Op } = kvrpcpb
 const text = (value: Uint8Array) => new TextDecoder().decode(value)
 const put = (key: string, value: string, fields: Partial<kvrpcpb.Mutation> = {}) =>
   kvrpcpb.Mutation.create({ op: Op.Put, key: bytes(key), value: bytes(value), ...fields })
+const lockTtl = 3000
 
 function prewrite(
   startVersion: Timestamp,
@@ -32,7 +33,7 @@ function prewrite(
     mutations,
     primaryLock: mutations[0]!.key,
     startVersion,
-    lockTtl: 3000,
+    lockTtl,
     ...fields,
   })
   return served.store.call(tikvMethods.kvPrewrite, request)
@@ -152,7 +153,7 @@ describe('conflicts', () => {
       key: bytes('a'),
       primaryLock: bytes('a'),
       lockVersion: 10n,
-      lockTtl: 3000,
+      lockTtl,
     })
     // The rejected transaction leaves nothing behind.
     expect(await get('b', 100n)).toMatchObject({ notFound: true, error: undefined })
@@ -194,7 +195,7 @@ describe('transaction status', () => {
   it('alive: returns the TTL, and a reader pushes min_commit_ts', async () => {
     await prewrite(ts(1000), [put('a', '1')], { minCommitTs: ts(1000) + 1n })
     const alive = await status('a', ts(1000), { callerStartTs: ts(2000), currentTs: ts(2000) })
-    expect(alive).toMatchObject({ lockTtl: 3000, commitVersion: 0n, action: Action.MinCommitTSPushed })
+    expect(alive).toMatchObject({ lockTtl, commitVersion: 0n, action: Action.MinCommitTSPushed })
     // A commit at or below the pushed timestamp would change what the reader has seen.
     const { error } = await commit(ts(1000), ts(2000), 'a')
     expect(error!.commitTsExpired).toMatchObject({ attemptedCommitTs: ts(2000), minCommitTs: ts(2000) + 1n })
@@ -210,12 +211,12 @@ describe('transaction status', () => {
       adviseLockTtl: 20_000,
     })
     expect(await served.store.call(tikvMethods.kvTxnHeartBeat, request)).toMatchObject({ lockTtl: 20_000 })
-    expect(await status('a', ts(1000), { currentTs: ts(20_999) })).toMatchObject({ lockTtl: 20_000 })
+    expect(await status('a', ts(1000), { currentTs: ts(1000 + 20_000 - 1) })).toMatchObject({ lockTtl: 20_000 })
   })
 
   it('expired: it is rolled back permanently', async () => {
     await prewrite(ts(1000), [put('a', '1')])
-    expect(await status('a', ts(1000), { currentTs: ts(4001) })).toMatchObject({
+    expect(await status('a', ts(1000), { currentTs: ts(1000 + lockTtl + 1) })).toMatchObject({
       action: Action.TTLExpireRollback,
       lockTtl: 0,
       commitVersion: 0n,
@@ -266,6 +267,7 @@ describe('resolving abandoned locks', () => {
     await prewrite(10n, [put('a', '1')])
     await prewrite(11n, [put('b', '2')])
     await prewrite(12n, [put('c', '3')])
+    // The status is the commit timestamp, or 0 for a rollback.
     const txnInfos = [
       kvrpcpb.TxnInfo.create({ txn: 10n, status: 20n }),
       kvrpcpb.TxnInfo.create({ txn: 11n, status: 0n }),
@@ -283,7 +285,7 @@ describe('resolving abandoned locks', () => {
         kvrpcpb.CleanupRequest.create({ context, key: bytes('a'), startVersion: ts(1000), currentTs }),
       )
     expect((await cleanup(ts(2000))).error!.locked!.lockVersion).toBe(ts(1000))
-    expect(await cleanup(ts(4001))).toMatchObject({ error: undefined, commitVersion: 0n })
+    expect(await cleanup(ts(1000 + lockTtl + 1))).toMatchObject({ error: undefined, commitVersion: 0n })
     expect(await get('a', ts(9000))).toMatchObject({ notFound: true })
   })
 })

@@ -37,13 +37,13 @@ function step<Req extends object, Res>(
 }
 
 const [a, b, c] = [bytes('a'), bytes('b'), bytes('c')]
-const v = bytes('v')
-const pair = (key: Uint8Array, value = v) => kvrpcpb.KvPair.create({ key, value })
-const put = (key: Uint8Array) => kvrpcpb.Mutation.create({ op: kvrpcpb.Op.Put, key, value: v })
+const value = bytes('v')
+const pair = (key: Uint8Array) => kvrpcpb.KvPair.create({ key, value })
+const put = (key: Uint8Array) => kvrpcpb.Mutation.create({ op: kvrpcpb.Op.Put, key, value })
 
 /** The steps run in this order, and later ones see the changes of earlier ones. Every served command of BatchCommands occurs. */
 const steps: readonly Step[] = [
-  step('rawPut', tikvMethods.rawPut, (context) => kvrpcpb.RawPutRequest.create({ context, key: a, value: v }), {
+  step('rawPut', tikvMethods.rawPut, (context) => kvrpcpb.RawPutRequest.create({ context, key: a, value }), {
     error: '',
   }),
   step(
@@ -52,7 +52,7 @@ const steps: readonly Step[] = [
     (context) => kvrpcpb.RawBatchPutRequest.create({ context, pairs: [pair(b), pair(c)] }),
     { error: '' },
   ),
-  step('rawGet', tikvMethods.rawGet, (context) => kvrpcpb.RawGetRequest.create({ context, key: a }), { value: v }),
+  step('rawGet', tikvMethods.rawGet, (context) => kvrpcpb.RawGetRequest.create({ context, key: a }), { value }),
   step('rawGet', tikvMethods.rawGet, (context) => kvrpcpb.RawGetRequest.create({ context, key: bytes('none') }), {
     notFound: true,
   }),
@@ -87,14 +87,9 @@ const steps: readonly Step[] = [
     { error: '' },
   ),
   step('rawScan', tikvMethods.rawScan, (context) => kvrpcpb.RawScanRequest.create({ context, limit: 9 }), { kvs: [] }),
-  step(
-    'rawPut',
-    tikvMethods.rawPut,
-    (context) => kvrpcpb.RawPutRequest.create({ context, key: a, value: v, cf: 'x' }),
-    {
-      error: expect.stringContaining('x'),
-    },
-  ),
+  step('rawPut', tikvMethods.rawPut, (context) => kvrpcpb.RawPutRequest.create({ context, key: a, value, cf: 'x' }), {
+    error: expect.stringContaining('x'),
+  }),
 
   step(
     'prewrite',
@@ -150,7 +145,7 @@ const steps: readonly Step[] = [
     { error: undefined, regionError: undefined },
   ),
   step('get', tikvMethods.kvGet, (context) => kvrpcpb.GetRequest.create({ context, key: a, version: 12n }), {
-    value: v,
+    value,
     notFound: false,
   }),
   step(
@@ -246,11 +241,12 @@ describe('a command returns the same response', () => {
     }))
     await transports.unary!(served.store, served.route, {
       ...steps[0]!,
-      request: ({ context }) => kvrpcpb.RawPutRequest.create({ context, key: bytes('key 1'), value: v }),
+      request: ({ context }) => kvrpcpb.RawPutRequest.create({ context, key: bytes('key 1'), value }),
     })
     const responses = await served.store.batch(gets)
-    const found = responses.map(({ cmd }) => (cmd as { value: kvrpcpb.RawGetResponse }).value.value.length)
-    expect(found).toEqual(gets.map((_, index) => (index % 3 === 1 ? 1 : 0)))
+    const valueLengths = responses.map(({ cmd }) => (cmd as { value: kvrpcpb.RawGetResponse }).value.value.length)
+    // Only `key 1` exists, with a value of one byte.
+    expect(valueLengths).toEqual(gets.map((_, index) => (index % 3 === 1 ? 1 : 0)))
   })
 })
 

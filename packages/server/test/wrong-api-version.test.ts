@@ -21,7 +21,12 @@ async function putError(
   return error
 }
 
-async function got({ store, route }: ServedTestNode, apiVersion: kvrpcpb.APIVersion, key: Uint8Array): Promise<string> {
+/** Returns the value of a raw get, or its error. */
+async function rawValue(
+  { store, route }: ServedTestNode,
+  apiVersion: kvrpcpb.APIVersion,
+  key: Uint8Array,
+): Promise<string> {
   const context = { ...route.context, apiVersion }
   const { value, error } = await store.call(tikvMethods.rawGet, kvrpcpb.RawGetRequest.create({ context, key }))
   return error || new TextDecoder().decode(value)
@@ -59,7 +64,7 @@ describe('a node with API V1', () => {
       'ttl is not enabled, but get put request with ttl',
     )
     expect(await prewriteError(node, V2, keyspaceKey('txn', 0, bytes('city')))).toMatch(/^Error\(ApiVersionNotMatched/)
-    expect(await got(node, V1, city)).toBe('Ulm')
+    expect(await rawValue(node, V1, city)).toBe('Ulm')
   })
 })
 
@@ -71,7 +76,7 @@ describe('a node with API V1 and TTL', () => {
       'Api version in request does not match with TiKV storage, cmd: raw_put, storage: V1ttl, request: V2',
     )
     expect(await prewriteError(node, V1, city)).toMatch(/^Error\(ApiVersionNotMatched/)
-    expect(await got(node, V1, city)).toBe('Ulm')
+    expect(await rawValue(node, V1, city)).toBe('Ulm')
   })
 })
 
@@ -86,7 +91,7 @@ describe('a node with API V2', () => {
     expect(await putError(node, V2, { key: bytes('city') })).toBe(`${outside}63697479`)
     expect(await putError(node, V2, { key: keyspaceKey('txn', 0, bytes('c')) })).toBe(`${outside}7800000063`)
     expect(await putError(node, V2, { key: city, cf: 'default' })).toBe('cf is deprecated in API V2, cf name: default')
-    expect(await got(node, V2, city)).toBe('Ulm')
+    expect(await rawValue(node, V2, city)).toBe('Ulm')
   })
 
   it('lets V1 transactions write only TiDB’s keys, and V2 transactions only their own', async () => {
