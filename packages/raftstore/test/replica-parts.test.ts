@@ -4,6 +4,7 @@ import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { prepareRegions } from '../src/index.ts'
 import { PendingReads } from '../src/replica/pending-reads.ts'
+import { RegionTraffic } from '../src/replica/region-traffic.ts'
 import { LogWriter } from '../src/store/log-writer.ts'
 import { RegionStats } from '../src/worker/region-stats.ts'
 import { openSingleStore, wholeRegion } from './store-fixture.ts'
@@ -58,19 +59,9 @@ it('a replica read waits for its own read index, even if a later read gets a low
 
 it('a re-elected leader includes the writes that it applied as a follower in the approximate region size', () => {
   const stats = new RegionStats()
-  const replica = {
-    region,
-    bytesWritten: 0,
-    keysWritten: 0,
-    bytesAdded: 0,
-    keysAdded: 0,
-    keysDeleted: 0,
-    bytesRead: 0,
-    keysRead: 0,
-    snapshotEpoch: undefined,
-  }
-  stats.recordSize(replica, { sizeBytes: 100, entryCount: 1, keyCount: 1 }, { ...replica })
-  replica.bytesAdded = 5000
+  const replica = { region, traffic: new RegionTraffic(), snapshotEpoch: undefined }
+  stats.recordSize(replica, { sizeBytes: 100, entryCount: 1, keyCount: 1 }, { ...replica.traffic })
+  replica.traffic.bytesAdded = 5000
   stats.onBecomeLeader(replica)
   const limits = { diffBytes: 5000, maxBytes: 5100, maxKeys: 100 }
   expect(stats.take(replica, 1).approximateSizeBytes).toBe(100 + 5000)
