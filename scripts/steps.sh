@@ -55,9 +55,9 @@ require_tools() {
 }
 
 check_packages() {
-  node tools/run.mjs && npm run --silent lint:packages || return
+  node tools/run.mjs && node tools/run.mjs packages/lint.mjs || return
   # A release changes packages and removes their changesets, which have become changelogs.
-  [[ -n $(git diff --name-only main -- '*CHANGELOG.md') ]] || npm run --silent changeset -- status
+  [[ -n $(git diff --name-only main -- '*CHANGELOG.md') ]] || node tools/run.mjs changeset status
 }
 
 check_api() { node tools/run.mjs api-report.mjs --check && node tools/run.mjs site/reference.mjs --check; }

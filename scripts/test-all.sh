@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # The checks that take too long for `.ci/run`. See "Test suites" in CONTRIBUTING.md.
 #   --suite nightly|release|bench   one suite
+#   --suite proof                   hours of benchmarks and random runs, for a machine that does nothing else
 #   STEP...                         the named steps
-#   no arguments                    `.ci/run`, and then all suites
+#   no arguments                    `.ci/run`, and then all suites but `proof`
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 source scripts/steps.sh
@@ -10,7 +11,10 @@ source scripts/steps.sh
 check_unused() { node tools/run.mjs knip --config tools/knip.jsonc --no-progress --no-config-hints; }
 check_seeds() { npx vitest run --mode seeds; }
 check_low-risk() { npx vitest run --mode low-risk; }
-check_raft-scenarios() { node conformance/dist/raft-scenarios/main.js; }
+check_raft-scenarios() {
+  command -v go >/dev/null || return 77
+  node conformance/dist/raft-scenarios/main.js
+}
 # New seeds, each with a random combination of features, for SIM_SECONDS in each mode. A failure prints its replay command.
 check_sim() {
   local mode result=0
@@ -64,7 +68,7 @@ check_tidb() { node conformance/dist/tidb/main.js && npx vitest run test/example
 check_applications() { node tools/run.mjs applications/check.mjs; }
 # Exits with 77 if it had to skip an environment, which it names.
 check_platforms() { node tools/platforms/check.mjs; }
-check_docs() { DOCS_BASE=/stratakv/ npm run --silent docs && npm run --silent docs:check; }
+check_docs() { DOCS_BASE=/stratakv/ npm run --silent docs && node tools/run.mjs browser/check-docs.mjs; }
 
 check_browser() {
   node tools/run.mjs browser/check-dashboard.mjs data flow-control memory stores transactions && node tools/run.mjs browser/test.mjs
@@ -82,13 +86,32 @@ check_release() {
   npm run --silent release:rehearse
 }
 
+benchmark_names() { node bench/dist/main.js | sed -n 's/^  \([^ ]*\) .*/\1/p'; }
+
 # Shows that every benchmark runs. The numbers mean nothing.
 check_benchmarks() {
   local name names
-  names=$(node bench/dist/main.js | sed -n 's/^  \([^ ]*\) .*/\1/p')
+  names=$(benchmark_names)
   [ -n "$names" ] || { echo 'the list of benchmarks is empty' >&2; return 1; }
   for name in $names; do node bench/dist/main.js "$name" --quick || return; done
 }
+
+# Every benchmark at full length. A run that fails keeps the earlier result in bench/results.
+check_results() {
+  local name result=0
+  for name in $(benchmark_names); do
+    node bench/dist/main.js "$name" --json >"$report/result" && mv "$report/result" "bench/results/$name.jsonl" || result=1
+  done
+  return "$result"
+}
+check_long-clients() { node conformance/dist/main.js --long; }
+check_many-seeds() {
+  STRATA_SEED=1..5000 npx vitest run packages/tikv-service/test/client-txn/histories -t 'of several clients' &&
+    STRATA_SEED=1..5000 npx vitest run packages/raft-engine/test/crash &&
+    STRATA_SEED=1..500 npx vitest run packages/raftstore/test/cluster/random-clusters &&
+    STRATA_SEED=1..2000 npx vitest run packages/raft/test/group
+}
+check_long-fuzz() { npm run --silent fuzz -- --runs 10000000; }
 
 run_steps() {
   local name
@@ -123,6 +146,8 @@ suite_release() {
 }
 
 suite_bench() { run_steps benchmarks; }
+
+suite_proof() { SIM_SECONDS=${SIM_SECONDS:-600} run_steps results long-clients many-seeds sim planted-bugs long-fuzz; }
 
 # require_known check|suite NAME
 require_known() {

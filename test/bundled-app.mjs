@@ -1,5 +1,5 @@
 // An application that embeds a node with all modules and checks that they work. It is run as a bundle, by
-// bundling.test.ts from the sources and by `npm run lint:packages` from the installed packages.
+// bundling.test.ts from the sources and by `node tools/run.mjs packages/lint.mjs` from the installed packages.
 import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
 import { systemClock } from '@stratakv/core'

@@ -5,11 +5,13 @@ import { standardModules } from '../packages/stratakv/src/node-modules.ts'
 const modules = standardModules()
 const keys = configSchema(modules).describe()
 const onlineKeys = keys.filter(({ isOnline }) => isOnline).map(({ key }) => key)
+const ignoredKeys = keys.filter(({ doc }) => doc.startsWith('Accepted for compatibility')).map(({ key }) => key)
 
 /** `npx vitest run test/configuration-page.test.ts -u` regenerates the page. */
 function page(): string {
   const tables = new Map<string, string[]>()
   for (const { key, default: value, doc } of keys) {
+    if (ignoredKeys.includes(key)) continue
     const table = key.slice(0, Math.max(0, key.lastIndexOf('.')))
     const rows = tables.get(table) ?? []
     const owner = modules.find(({ config = {} }) => key in config)
@@ -45,6 +47,8 @@ configuration file, if the node was started with one:
 \`\`\`sh
 curl http://127.0.0.1:20180/config -d '{"pessimistic-txn.wait-for-lock-timeout": "2s"}'
 \`\`\`
+
+These keys of PD are accepted and stored, but have no effect: ${ignoredKeys.map((key) => `\`${key}\``).join(', ')}.
 
 No key enables fault injection, so a file cannot enable it by mistake. See [Test with fault injection](guides/testing.md).
 `

@@ -24,29 +24,30 @@ const libraries = (packages as { name: string; directory: string; internal?: boo
   },
 )
 
-/** Runs the code alone, and then twice at once. One of those runs uses the paths of the first again. */
-function useThreeTimes(entryPoints: readonly string[], code: string, timeout = 300_000) {
+/** Writes the files to an empty directory, and runs `main.mjs`. `status` is null after a timeout. */
+function run(files: Record<string, string>, timeout = 300_000) {
   const cwd = makeExampleDirectory(root)
   onTestFinished(() => rmSync(cwd, { recursive: true }))
+  for (const [name, code] of Object.entries(files)) writeFileSync(join(cwd, name), code)
+
+  const args = ['--conditions=stratakv-source', '--import', register, 'main.mjs']
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8', timeout })
+  return { status, output: stdout + stderr }
+}
+
+/** Runs the code alone, and then twice at once. One of those runs uses the paths of the first again. */
+function useThreeTimes(entryPoints: readonly string[], code: string, timeout?: number) {
   // What the example itself prints does not count.
   const silent = `const console = { ...globalThis.console, log() {} }\n${code}`
-  writeFileSync(join(cwd, 'first.mjs'), silent)
-  writeFileSync(join(cwd, 'again.mjs'), silent)
-  writeFileSync(join(cwd, 'other.mjs'), silent.replaceAll("'./", "'./other-"))
-  writeFileSync(
-    join(cwd, 'main.mjs'),
-    `import { changesSince, globalState, loadLazyGlobals } from '../../global-state.mjs'
+  const main = `import { changesSince, globalState, loadLazyGlobals } from '../../global-state.mjs'
     loadLazyGlobals()
     const before = globalState()
     for (const entryPoint of ${JSON.stringify(entryPoints)}) await import(entryPoint)
     await import('./first.mjs')
     await Promise.all([import('./again.mjs'), import('./other.mjs')])
-    for (const name of changesSince(before)) console.log('changed:', name)`,
-  )
-
-  const args = ['--conditions=stratakv-source', '--import', register, 'main.mjs']
-  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8', timeout })
-  return { status, output: stdout + stderr }
+    for (const name of changesSince(before)) console.log('changed:', name)`
+  const other = silent.replaceAll("'./", "'./other-")
+  return run({ 'first.mjs': silent, 'again.mjs': silent, 'other.mjs': other, 'main.mjs': main }, timeout)
 }
 
 /** These load a native addon with threads. It cannot be unloaded, so one listener stays to stop them when the process exits. */
@@ -59,6 +60,35 @@ it.each(libraries)(
     expect(useThreeTimes(entryPoints, code)).toEqual({ status: 0, output })
   },
 )
+
+/** Removes the `using` declarations of an example, and the `close` calls at its end. */
+const withoutCleanup = (code: string) =>
+  code.replaceAll(/\b(await )?using /g, 'const ').replace(/(\n(await )?\w+\.close\(\).*)+\s*$/, '\n')
+
+/** A storage node or a Raft replica serves others, so it keeps the process alive until it is closed. */
+const startsServer = (code: string) => /StorageNode\.open\(|\.serve\(|startReplica\(/.test(code)
+const services = libraries.filter(({ code }) => withoutCleanup(code) !== code && !startsServer(code))
+
+it('the background services are among the examples that are run without closing them', () => {
+  const names = services.map(({ name }) => name.replace('@stratakv/', ''))
+  expect(names).toEqual(expect.arrayContaining(['flow-control', 'kv', 'profiler', 'raft-engine']))
+})
+
+it.each(services)('$name lets the process exit although it was not closed', ({ code }) => {
+  expect(run({ 'main.mjs': withoutCleanup(code) }, 60_000).status).toBe(0)
+})
+
+it('a write that waits for a WriteThrottle keeps the process alive', () => {
+  const code = `import { WriteThrottle } from '@stratakv/flow-control'
+    const backlog = { columnFamilies: ['default'], immutableMemtables: 0, level0Files: 0, pendingCompactionBytes: 1.9e9 }
+    const stallThresholds = { pendingCompactionBytes: { slow: 1e9, stop: 2e9 } }
+    const throttle = new WriteThrottle({ stallThresholds, rangeDeletionCount: 0, backlogs: () => [backlog] })
+    while (throttle.bytesPerSecond === Infinity) await Promise.all([throttle.wait(1000), new Promise(setImmediate)])
+    // Each of these writes takes a tenth of a second at the current rate.
+    for (let count = 0; count < 5; count++) await throttle.wait(throttle.bytesPerSecond / 10)
+    console.log('written')`
+  expect(run({ 'main.mjs': code }, 60_000)).toEqual({ status: 0, output: 'written\n' })
+})
 
 it.each([
   ['globalThis.cache = 1', 'globalThis.cache'],

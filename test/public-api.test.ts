@@ -14,15 +14,40 @@ const { dependencyFields, publicEntryPoints, readPublished } = await import(join
 const manifests: { name: string; internal?: boolean }[] = (await readPublished()).map(
   ({ manifest }: { manifest: object }) => manifest,
 )
+const entryPoints = new Set<string>(manifests.flatMap(publicEntryPoints))
+/** The text of each entry point's section in the API reports. */
+const reports = new Map(
+  filesMatching('api')
+    .flatMap((path) => read(path).split(/^## /m).slice(1))
+    .map((section) => [section.slice(0, section.indexOf('\n')), section]),
+)
 
-// `npm run lint:packages` compiles the examples against the installed packages.
+// `node tools/run.mjs packages/lint.mjs` compiles the examples against the installed packages.
 it('guides, READMEs and examples import only public entry points', () => {
-  const entryPoints = new Set(manifests.flatMap(publicEntryPoints))
   const imports = filesMatching('*README.md', 'docs/*.md', 'examples/*.ts', 'examples/*.mjs').flatMap((path) =>
     [...read(path).matchAll(/(?:from |import ?\(?)['"](@stratakv\/[^'"]+)/g)].map(([, name]) => ({ path, name })),
   )
   expect(imports.length).toBeGreaterThan(100)
-  expect(imports.filter(({ name }) => !entryPoints.has(name))).toEqual([])
+  expect(imports.filter(({ name }) => !entryPoints.has(name!))).toEqual([])
+})
+
+it('every entry point that a package imports has an API report, except the generated messages', () => {
+  const imported = filesMatching('packages/*/src/*.ts', 'wasm/src/*.ts').flatMap((path) =>
+    [...read(path).matchAll(/(?:from |import\()'(@stratakv\/[^']+)'/g)].map(([, name]) => name!),
+  )
+  const isGenerated = (name: string) =>
+    existsSync(join(root, `${name.replace('@stratakv/proto/', 'packages/proto/src/gen/').replaceAll('-', '_')}.ts`))
+  expect(imported).toContain('@stratakv/core/internal')
+  expect([...new Set(imported)].filter((name) => !reports.has(name) && !isGenerated(name))).toEqual([])
+})
+
+it('every package that users are told to install has a public entry point, and so a reference', () => {
+  const installed = filesMatching('*README.md', 'docs/*.md')
+    .flatMap((path) => read(path).match(/npm install .*/g) ?? [])
+    .flatMap((command) => command.match(/@stratakv\/[\w-]+/g) ?? [])
+  const withoutReference = manifests.filter((manifest) => publicEntryPoints(manifest).length === 0)
+  expect(installed).toContain('@stratakv/kv')
+  expect(withoutReference.map(({ name }) => name).filter((name) => installed.includes(name))).toEqual([])
 })
 
 it('internal packages say so, and are pinned exactly', () => {
@@ -36,7 +61,7 @@ it('internal packages say so, and are pinned exactly', () => {
 })
 
 it('guides and READMEs of public packages name no function or class that users cannot import', () => {
-  const reported = new Set(filesMatching('api').flatMap((path) => read(path).match(/\w+/g) ?? []))
+  const reported = new Set([...entryPoints].flatMap((name) => reports.get(name)?.match(/\w+/g) ?? []))
   const declared = filesMatching('packages/*/src/*.ts', 'packages/*/compliance/*.ts', 'wasm/src/*.ts').flatMap((path) =>
     [...read(path).matchAll(/^export (?:async )?(?:function\*?|class) (\w+[A-Z]\w*)/gm)].map(([, name]) => name!),
   )

@@ -11,10 +11,11 @@ import { makeExampleDirectory } from './markdown-examples.ts'
 const mainEntryPoints = {
   'api-v2': 'v1 v1Ttl v2 keyspaceKey',
   client: 'connect createClient RawClient Transaction PessimisticTransaction Snapshot Changes PdHttpClient',
-  core: 'systemClock seededRandom inProcessRpc',
+  core: 'systemClock seededRandom',
   'file-io': 'createNodeFileSystem',
   'flow-control': 'AdaptivePolicy FlowController levelSignals rocksdbSignals tikvPolicy WriteThrottle',
   kv: 'open Database Subspace Transaction Watch Queue KeyvStore KvLevel kvDriver structuredCodec',
+  memory: 'inProcessRpc',
   'pd-scheduler': 'createScheduler createClusterView checkRegion Scheduler',
   'pessimistic-lock': 'createDeadlockDetector KeyLocks createLockTable WaitForGraph createWaiterManager',
   profiler: 'startProfiler profileThread decodeProfile memoryBreakdown',

@@ -46,9 +46,9 @@ export const tiers = {
       return ofFile.length > 0 || hasTaggedTests
     },
   },
-  /** `npm run test:nightly`: the tests of which the other tiers try only a tenth of the seeds. */
+  /** `npm run test:all -- --suite nightly`: the tests of which the other tiers try only a tenth of the seeds. */
   seeds: { filter: '!native', mayRun: (path) => readFileSync(path, 'utf8').includes('forSeeds') },
-  /** `npm run test:release`: the tests that have opted out of `merge`. */
+  /** `npm run test:all -- --suite release`: the tests that have opted out of `merge`. */
   'low-risk': {
     filter: '!native && (long || tools) && low-risk',
     mayRun: (path) => readFileSync(path, 'utf8').includes('low-risk'),

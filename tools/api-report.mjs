@@ -1,21 +1,29 @@
-// npm run api: writes the public API of each package to api/NAME.api.md, so that a breaking change shows in review. With --check it writes
-// nothing, and fails if a report is stale. It reads the declarations in dist/, so the packages must be built before.
+// npm run api: writes every entry point of each package to api/NAME.api.md, so that a breaking change shows in review. That includes
+// internal ones, because an installed package can import them from another version. With --check it writes nothing,
+// and fails if a report is stale. It reads the declarations in dist/, so the packages must be built before.
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { CompilerState, Extractor, ExtractorConfig } from '@microsoft/api-extractor'
-import { publicEntryPoints, readPublished, root } from './release/workspace.mjs'
+import { readPublished, root } from './release/workspace.mjs'
 
 const { check } = parseArgs({ options: { check: { type: 'boolean' } } }).values
 const reportDirectory = join(root, 'api')
 const compilerOptions = { module: 'NodeNext', target: 'ESNext', types: ['node'], strict: true, skipLibCheck: true }
 
+/** The `.proto` files already show how the generated messages change. */
+const isGenerated = (path) => /proto.dist.gen./.test(path)
+
 function entriesOf({ directory, manifest }) {
-  return publicEntryPoints(manifest).map((name) => {
-    const { types } = manifest.exports[`.${name.slice(manifest.name.length)}`]
-    return { name, directory, path: join(directory, types) }
-  })
+  return Object.entries(manifest.exports ?? {})
+    .filter(([, { types }]) => types !== undefined)
+    .map(([subpath, { types }]) => ({
+      name: manifest.name + subpath.slice(1),
+      directory,
+      path: join(directory, types),
+    }))
+    .filter(({ path }) => !isGenerated(path))
 }
 
 function configOf({ directory, path }, scratch) {
@@ -68,9 +76,7 @@ function withoutRepeats(code, shown) {
 
 /** @returns {Promise<Map<string, string>>} the content of each report, by file name */
 async function createReports(scratch) {
-  // The messages of proto are generated, so its .proto files already show how they change.
-  const hasReport = (library) => library.manifest.name !== '@stratakv/proto' && entriesOf(library).length > 0
-  const libraries = (await readPublished()).filter(hasReport)
+  const libraries = (await readPublished()).filter((library) => entriesOf(library).length > 0)
   const [first, ...others] = libraries.flatMap(entriesOf)
   // One program for all entry points, so that each declaration file is parsed once.
   const additionalEntryPoints = others.map(({ path }) => path)

@@ -76,11 +76,11 @@ jobs:
       - if: matrix.suite == 'rehearsal'
         run: npm run test:all -- unused workflows release
       - if: matrix.suite != 'rehearsal'
-        name: npm run test:${{ matrix.suite }}
+        name: The ${{ matrix.suite }} suite
         env:
           SUITE: ${{ matrix.suite }}
         run: |
           # Chromium's sandbox needs user namespaces, which Ubuntu restricts.
           sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
           sudo apt-get install -y qemu-user wine
-          npm run "test:$SUITE"
+          npm run test:all -- --suite "$SUITE"

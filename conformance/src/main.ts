@@ -62,7 +62,7 @@ const toolchains: readonly Toolchain[] = [
 const fastConcurrency = 2
 
 const usage = `npm run test:clients -- [--fast | --long] [--only NAME]... [--seed N]
-  --fast   the mode that test:nightly uses: skips slow suites, such as the SIGKILL tests of the Rust and Java clients
+  --fast   the mode of the nightly suite: skips slow suites, such as the SIGKILL tests of the Rust and Java clients
            (which run by default), runs two suites at a time, and does not check latencies
   --long   100,000 records, a transactional run of more than 150 s, ten kills and ten rounds of restarts
   --seed   random seed of the raft-engine and etcd-differential suites; a failure prints it

@@ -1,4 +1,4 @@
-// npm run docs:check: checks the site that `npm run docs` has built, in headless Chromium at the widths of a desktop and
+// node tools/run.mjs browser/check-docs.mjs: checks the site that `npm run docs` has built, in headless Chromium at the widths of a desktop and
 // of a phone. Every link and anchor must exist, searches must rank the right page in the top three without an error in
 // the console, and no page may be wider than the window. On the desktop, examples must fit their boxes.
 // Screenshots go to docs/screenshots.

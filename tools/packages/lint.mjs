@@ -1,4 +1,4 @@
-// npm run lint:packages: packs every published package as `npm publish` would, and checks the archives. The packages must be built before.
+// node tools/run.mjs packages/lint.mjs: packs every published package as `npm publish` would, and checks the archives. The packages must be built before.
 // - publint and are-the-types-wrong check the content of each archive.
 // - Each package must work when it is installed alone, with the dependencies that its manifest names.
 // - The first example of its README must run as plain JavaScript, with only the packages of the README's install line.

@@ -1,4 +1,4 @@
-// npm run release:fixtures: writes test/released/testdata/VERSION.tar.gz with the built packages. Run it once for each minor
+// node tools/release/write-fixtures.mjs: writes test/released/testdata/VERSION.tar.gz with the built packages. Run it once for each minor
 // version, after versioning. test/released/stored-data.test.ts checks that all later versions read what it has written.
 
 import { execFileSync, spawnSync } from 'node:child_process'

@@ -65,7 +65,7 @@ export const exportCategories = {
     'Pessimistic locks': 'MemoryLocks memory-lock* WaiterManager waiter-manager.ts',
     'Flow control': 'WriteAdmission write-admission.ts FlowControlFactors flow-control-factors.ts',
     'API versions': 'api-version.ts',
-    RPC: 'Rpc rpc* in-process-rpc.ts field-budget.ts',
+    RPC: 'Rpc rpc* field-budget.ts',
     'Custom commands': 'custom-command.ts',
     HTTP: 'HttpRoute http-*',
     'Metrics and logs': 'Telemetry *telemetry.ts Logger logger.ts memory-tracker.ts loop-delay.ts',
@@ -111,6 +111,7 @@ export const exportCategories = {
   memory: {
     Engines: 'createMemoryEngine memory-raft-log.ts',
     Disk: 'memory-disk.ts',
+    RPC: 'in-process-rpc.ts',
     'Test doubles': 'memory-cluster-records.ts scripted-*',
   },
   'pd-scheduler': {

@@ -3,21 +3,11 @@ import { join, relative } from 'node:path'
 import { ScenarioSyntaxError } from '@stratakv/testkit/internal'
 import { runScenarioText } from './scenario-run.ts'
 
-const skippedExitCode = 77
-
 /**
- * Runs the scenario files in `directories`, or in `defaultDirectory` if there are none, and prints one line per file.
- * Returns the exit code: 1 if any file fails, 2 if a directory has no scenario files, and 77 (skipped) if the default
- * directory is needed and does not exist.
+ * Runs the scenario files in `directories`, and prints one line per file. Returns the exit code: 1 if any file fails, and 2
+ * if a directory has no scenario files.
  */
-export async function runScenarioFiles(directories: readonly string[], defaultDirectory: string): Promise<number> {
-  if (directories.length === 0) {
-    if ((await stat(defaultDirectory).catch(() => undefined)) === undefined) {
-      console.log(`skipped: no scenario directory was given, and ${defaultDirectory} does not exist`)
-      return skippedExitCode
-    }
-    return runScenarioFiles([defaultDirectory], defaultDirectory)
-  }
+export async function runScenarioFiles(directories: readonly string[]): Promise<number> {
   let passed = 0
   let failed = 0
   for (const directory of directories) {

@@ -1,6 +1,6 @@
 /**
  * The interfaces between StrataKV's packages, with their shared types and errors. Also includes a few small
- * implementations: clocks, random number generators, and in-process RPC. This package stores no data, opens no sockets
+ * implementations: clocks and random number generators. This package stores no data, opens no sockets
  * and has no dependencies. `@stratakv/core/compliance` has a test suite for each interface.
  *
  * @packageDocumentation
@@ -58,13 +58,6 @@ export {
   type RoutedRequest,
   textResponse,
 } from './http-handler.ts'
-export {
-  InProcessAddressInUseError,
-  type InProcessRpcDeps,
-  type InProcessServer,
-  InProcessServers,
-  inProcessRpc,
-} from './in-process-rpc.ts'
 export type { Kv, KvContext, KvSnapshot, Modify, WriteStage } from './kv.ts'
 export {
   type ColumnFamilyStats,

@@ -23,7 +23,6 @@ export { checkEngineRange, createCorruptionError, engineWriteOptionsCheck, keyCh
 export { loggerCheck, logLevels, withComponent } from './logger.ts'
 export { withCatch, withFinally } from './maybe-promise.ts'
 export { partitionPoint } from './partition-point.ts'
-export { scatterRetryLimit } from './placement-driver.ts'
 export {
   raftLogBatchTooLargeError,
   raftLogChangeCheck,

@@ -189,9 +189,6 @@ export interface RegionWithLeader {
   readonly leader: Peer | undefined
 }
 
-/** How often `splitAndScatterRegions` retries a region that cannot be scattered yet. That takes half the timeout of a PD call. */
-export const scatterRetryLimit = 4
-
 /** A request by a service, e.g. a backup, to retain all versions needed by reads at `safePoint` or later. */
 export interface ServiceSafePoint {
   readonly serviceId: string

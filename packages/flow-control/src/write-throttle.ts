@@ -1,12 +1,12 @@
 import {
   type Clock,
   type FlowControlFactors,
+  isPromise,
   StrataError,
-  systemClock,
   systemRandom,
   type Telemetry,
 } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, embeddedClock, is } from '@stratakv/core/internal'
 import { AdaptivePolicy } from './adaptive/adaptive-policy.ts'
 import { adaptiveThresholds } from './adaptive/adaptive-thresholds.ts'
 import { FlowController, type RecordedFlowAction } from './controller/flow-controller.ts'
@@ -21,7 +21,7 @@ export interface WriteThrottleOptions {
   readonly onAction?: (action: RecordedFlowAction) => void
   /** Receives TiKV's flow control metrics. Default: none. */
   readonly telemetry?: Telemetry
-  /** Default: the system clock. */
+  /** Default: the system clock, with timers that let the process exit unless a write is waiting. */
   readonly clock?: Clock
 }
 
@@ -70,6 +70,7 @@ const optionsCheck = is.options<WriteThrottleOptions>({
  * ```
  */
 export class WriteThrottle implements Disposable {
+  readonly #clock: Clock
   readonly #controller: FlowController
   /** Set if the last reading of the signals failed. */
   #failure: { readonly error: unknown } | undefined
@@ -81,7 +82,8 @@ export class WriteThrottle implements Disposable {
   constructor(signals: FlowControlFactors, options: WriteThrottleOptions = {}) {
     checkSignals('signals', signals)
     checkArgument('options', options, optionsCheck)
-    const { maxWaitMs = 60_000, clock = systemClock(), ...observers } = options
+    const { maxWaitMs = 60_000, clock = embeddedClock(), ...observers } = options
+    this.#clock = clock
     const policy = new AdaptivePolicy(
       adaptiveThresholds(defaultFlowThresholds.l0FilesThreshold, signals.stallThresholds),
     )
@@ -128,11 +130,12 @@ export class WriteThrottle implements Disposable {
   async wait(writeBytes: number): Promise<void> {
     checkArgument('writeBytes', writeBytes, writeBytesCheck)
     if (this.#failure !== undefined) throw this.#failure.error
-    const result = await this.#controller.charge(writeBytes, Number.POSITIVE_INFINITY, 'normal')
+    const charged = this.#controller.charge(writeBytes, Number.POSITIVE_INFINITY, 'normal')
+    const result = isPromise(charged) ? await charged.finally(this.#clock.keepAlive?.()) : charged
     if (typeof result === 'object') throw new WriteThrottledError(result.retryAfterMs)
   }
 
-  /** Lets all waiting and later writes proceed, and stops the timer that keeps the process alive. Idempotent. */
+  /** Lets all waiting and later writes proceed, and stops reading the signals. Idempotent. */
   close(): void {
     this.#controller.close()
     this.#failure = undefined

@@ -38,7 +38,7 @@ import {
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
-import { is, scatterRetryLimit } from '@stratakv/core/internal'
+import { is } from '@stratakv/core/internal'
 import {
   keyspaceMethods,
   pdMethods,
@@ -513,3 +513,6 @@ function toRegionWithLeader({ region, leader }: LeaderFields): RegionWithLeader 
 }
 
 export { PdClientError } from './pd-client-error.ts'
+
+/** How often `splitAndScatterRegions` retries a region that cannot be scattered yet. That takes half the timeout of a PD call. */
+export const scatterRetryLimit = 4

@@ -1,8 +1,5 @@
 import {
   composeTimestamp,
-  type InProcessServer,
-  InProcessServers,
-  inProcessRpc,
   type MethodBinding,
   type Rpc,
   RpcStatusError,
@@ -11,6 +8,7 @@ import {
   unary,
 } from '@stratakv/core'
 import { PdClient, type PdClientOptions } from '@stratakv/grpc/pd-client'
+import { type InProcessServer, InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { pdMethods } from '@stratakv/proto'
 import {
   AllocIDResponse,

@@ -1,4 +1,5 @@
-import { InProcessServers, inProcessRpc, type StoreMeta, sleep, unary } from '@stratakv/core'
+import { type StoreMeta, sleep, unary } from '@stratakv/core'
+import { InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { handshakeMethod } from '../src/transport/handshake.ts'

@@ -1,9 +1,16 @@
 /**
- * An in-memory disk, key-value engine and Raft log, for tests, simulation and nodes that need no persistence. The disk
+ * An in-memory disk, key-value engine, Raft log and RPC, for tests, simulation and nodes that need no persistence. The disk
  * can simulate power failures. The engine is the reference implementation that tests compare the other engines against.
  *
  * @packageDocumentation
  */
+export {
+  InProcessAddressInUseError,
+  type InProcessRpcDeps,
+  type InProcessServer,
+  InProcessServers,
+  inProcessRpc,
+} from './in-process-rpc.ts'
 export { createMemoryClusterRecords } from './memory-cluster-records.ts'
 export {
   createMemoryDisk,

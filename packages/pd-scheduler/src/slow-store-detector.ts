@@ -99,7 +99,7 @@ export class SlowStoreDetector {
     return now - (suspect.recoveringSince ?? now) < recoveryMs ? suspect.slowness : undefined
   }
 
-  /** One of {@link slowScores}. A store of version 0.1.0 reports no latencies, and keeps the score that it reports. */
+  /** One of {@link slowScores}. A store that reports no latencies keeps the score that it reports. */
   scoreOf({ storeId, logLatencyMs, slowScore = slowScores.healthy }: StoreStats, now: Instant): number {
     if (logLatencyMs === undefined) return slowScore
     if (this.slowness(storeId, now) !== undefined) return slowScores.slow

@@ -23,7 +23,8 @@ import {
   type StoreStats,
   type Timestamp,
 } from '@stratakv/core'
-import { checkArgument, is, scatterRetryLimit } from '@stratakv/core/internal'
+import { checkArgument, is } from '@stratakv/core/internal'
+import { scatterRetryLimit } from '@stratakv/grpc/pd-client'
 import type {
   PdConfig,
   RegionBuckets,

@@ -1,5 +1,6 @@
 // @module-tag slow
-import { inProcessRpc, type MethodDefinition, type RpcStatusError, rpcStatus } from '@stratakv/core'
+import { type MethodDefinition, type RpcStatusError, rpcStatus } from '@stratakv/core'
+import { inProcessRpc } from '@stratakv/memory'
 import { PdNotLeaderError } from '@stratakv/pd-server'
 import { etcdKvMethods, etcdLeaseMethods, etcdWatchMethods } from '@stratakv/proto'
 import { PutRequest, RangeRequest, WatchCreateRequest } from '@stratakv/proto/etcdserverpb'

@@ -1,5 +1,5 @@
-import { InProcessServers, inProcessRpc, noTelemetry } from '@stratakv/core'
-import { createMemoryDisk, createMemoryRaftLog } from '@stratakv/memory'
+import { noTelemetry } from '@stratakv/core'
+import { createMemoryDisk, createMemoryRaftLog, InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { openPlacementDriver, PlacementDriverMember } from '@stratakv/pd-server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { type FaultInjector, sweepFaults } from '@stratakv/testkit/internal'

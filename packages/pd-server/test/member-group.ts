@@ -1,9 +1,7 @@
 import {
   type Clock,
   type FileSystem,
-  InProcessServers,
   type Instant,
-  inProcessRpc,
   type MethodDefinition,
   noTelemetry,
   type Random,
@@ -15,7 +13,7 @@ import {
   sleep,
   type Timer,
 } from '@stratakv/core'
-import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
+import { createMemoryDisk, InProcessServers, inProcessRpc, type MemoryDisk } from '@stratakv/memory'
 import { type MemberTimingOptions, PlacementDriverMember, type PlacementDriverMemberOptions } from '@stratakv/pd-server'
 import { memberServices } from '@stratakv/pd-server/service'
 import { openRaftEngine } from '@stratakv/raft-engine'

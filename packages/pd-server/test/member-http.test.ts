@@ -1,4 +1,5 @@
-import { type HttpHandler, type HttpRequest, type HttpResponse, inProcessRpc, type Rpc } from '@stratakv/core'
+import type { HttpHandler, HttpRequest, HttpResponse, Rpc } from '@stratakv/core'
+import { inProcessRpc } from '@stratakv/memory'
 import type { GroupMember } from '@stratakv/pd-server'
 import { memberHttp } from '@stratakv/pd-server/service'
 import { describe, expect, it } from 'vitest'

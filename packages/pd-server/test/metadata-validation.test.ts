@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
-import { inProcessRpc, type MethodDefinition, noTelemetry, RpcStatusError, rpcStatus } from '@stratakv/core'
+import { type MethodDefinition, noTelemetry, RpcStatusError, rpcStatus } from '@stratakv/core'
+import { inProcessRpc } from '@stratakv/memory'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import { pdHttp, pdServices } from '@stratakv/pd-server/service'
 import { etcdKvMethods, pdMethods, regionToMessage, storeToMessage } from '@stratakv/proto'

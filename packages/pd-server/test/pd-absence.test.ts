@@ -1,4 +1,4 @@
-import { inProcessRpc } from '@stratakv/core'
+import { inProcessRpc } from '@stratakv/memory'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import { pdMethods, regionToMessage } from '@stratakv/proto'
 import { RegionHeartbeatRequest, RequestHeader } from '@stratakv/proto/pdpb'

@@ -1,7 +1,5 @@
 // @module-tag slow
 import {
-  InProcessServers,
-  inProcessRpc,
   type RegionHeartbeat,
   type RegionHeartbeats,
   type RegionOperator,
@@ -15,6 +13,7 @@ import { placementDriverCompliance } from '@stratakv/core/compliance'
 import { startRpcServer } from '@stratakv/grpc'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
+import { InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
 import { type SampleCluster, sampleCluster } from './sample-cluster.ts'
 

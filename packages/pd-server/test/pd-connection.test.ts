@@ -1,6 +1,7 @@
-import { InProcessServers, inProcessRpc, noTelemetry, silentLogger } from '@stratakv/core'
+import { noTelemetry, silentLogger } from '@stratakv/core'
 import { PdConnection } from '@stratakv/grpc'
 import { PdUnavailableError } from '@stratakv/grpc/pd-client'
+import { InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { pdServices } from '@stratakv/pd-server/service'
 import { seededRandom } from '@stratakv/testkit'
 import { expect, it } from 'vitest'

@@ -1,6 +1,7 @@
 // @module-tag slow
-import { inProcessRpc, noTelemetry } from '@stratakv/core'
+import { noTelemetry } from '@stratakv/core'
 import { PdClient, type PdClientOptions, PdClusterMismatchError, PdUnavailableError } from '@stratakv/grpc/pd-client'
+import { inProcessRpc } from '@stratakv/memory'
 import { pdServices } from '@stratakv/pd-server/service'
 import { describe, expect, it } from 'vitest'
 import { GroupMachine, MemberGroup } from './member-group.ts'

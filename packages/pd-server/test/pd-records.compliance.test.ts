@@ -1,6 +1,7 @@
-import { InProcessServers, inProcessRpc, systemClock, systemRandom } from '@stratakv/core'
+import { systemClock, systemRandom } from '@stratakv/core'
 import { clusterRecordsCompliance } from '@stratakv/core/compliance'
 import { PdClient } from '@stratakv/grpc/pd-client'
+import { InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
 import { sampleCluster } from './sample-cluster.ts'
 

@@ -1,5 +1,6 @@
 // @module-tag slow
-import { inProcessRpc, type MethodDefinition, noTelemetry, rpcStatus } from '@stratakv/core'
+import { type MethodDefinition, noTelemetry, rpcStatus } from '@stratakv/core'
+import { inProcessRpc } from '@stratakv/memory'
 import { openPlacementDriver, PdNotLeaderError } from '@stratakv/pd-server'
 import { memberServices } from '@stratakv/pd-server/service'
 import { etcdKvMethods, pdMethods } from '@stratakv/proto'

@@ -1,4 +1,5 @@
-import { inProcessRpc, MiB, noTelemetry, StrataError } from '@stratakv/core'
+import { MiB, noTelemetry, StrataError } from '@stratakv/core'
+import { inProcessRpc } from '@stratakv/memory'
 import { PdNotLeaderError } from '@stratakv/pd-server'
 import { pdServices } from '@stratakv/pd-server/service'
 import { pdMethods } from '@stratakv/proto'

@@ -6,11 +6,10 @@ import {
   MiB,
   noTelemetry,
   type Random,
-  systemClock,
   systemRandom,
   type Telemetry,
 } from '@stratakv/core'
-import { checkArgument, is, withDefaults } from '@stratakv/core/internal'
+import { checkArgument, embeddedClock, is, withDefaults } from '@stratakv/core/internal'
 import { formatActivity, readActivity } from './activity.ts'
 import { type CpuSampler, openCpuSampler } from './cpu/cpu-sampler.ts'
 import { recordCpu } from './cpu/on-demand-capture.ts'
@@ -28,7 +27,7 @@ import type { RetentionLimits } from './store/retention.ts'
 export interface ProfilerDeps {
   /** Where profiles are stored. Use `createNodeFileSystem` from `@stratakv/file-io` for the local disk. */
   readonly fileSystem: FileSystem
-  /** Default: the system clock. */
+  /** Default: the system clock, with timers that let the process exit. */
   readonly clock?: Clock
   /** Default: the system RNG. */
   readonly random?: Random
@@ -113,6 +112,8 @@ const adjustOptionsCheck = is.options<Partial<AdjustableOptions>>({
  * The first recording pauses the thread while V8 enumerates all functions in the heap: about 10 ms in a fresh process
  * and 150 ms in a large process under load. Start the profiler early.
  *
+ * The profiler keeps the process alive only during a `capture`. Without `close`, the current interval is not stored.
+ *
  * Run Node with `--enable-source-maps` to see the sources of compiled or bundled code in the profiles.
  *
  * @throws FileIoError if the directory cannot be read or locked
@@ -138,7 +139,7 @@ export async function startProfiler(
   checkArgument('options', options, optionsCheck)
   const resolvedDeps: ResolvedDeps = {
     fileSystem: deps.fileSystem,
-    clock: deps.clock ?? systemClock(),
+    clock: deps.clock ?? embeddedClock(),
     random: deps.random ?? systemRandom(),
     telemetry: deps.telemetry ?? noTelemetry(),
     describeActivity: deps.describeActivity ?? (() => undefined),
@@ -247,6 +248,7 @@ class ProcessProfiler implements AdjustableProfiler {
         `too many concurrent CPU profiles (limit ${maxCpuCaptureCount}): try again when one has finished`,
       )
     this.#cpuCaptureCount++
+    const releaseProcess = clock.keepAlive?.()
     try {
       const sampler = await this.#cpuSampler()
       const { frequencyHz } = this.#options
@@ -256,6 +258,7 @@ class ProcessProfiler implements AdjustableProfiler {
       return await encodeChunks(await recordCpu({ clock, sampler }, captureOptions, abortSignal))
     } finally {
       this.#cpuCaptureCount--
+      releaseProcess?.()
     }
   }
 

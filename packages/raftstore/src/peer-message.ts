@@ -6,8 +6,7 @@ import type { StoreState } from './health/store-state.ts'
 
 /** What a peer says about itself in its Raft messages. */
 export interface PeerStatus {
-  /** `undefined` from a store of version 0.1.0. */
-  readonly appliedIndex: LogIndex | undefined
+  readonly appliedIndex: LogIndex
   /** True if the peer applies entries much later than the leader. It then gets no leadership. */
   readonly isBehind: boolean
   /** False if the peer drops appends, because its disk is full or too many entries wait to be applied. */
@@ -25,7 +24,7 @@ export interface PeerStatus {
 
 /** The status of a peer that does not report one. */
 export const unknownStatus: PeerStatus = {
-  appliedIndex: undefined,
+  appliedIndex: 0,
   isBehind: false,
   acceptsEntries: true,
   diskUsage: 'normal',

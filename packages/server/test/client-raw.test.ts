@@ -5,15 +5,8 @@ import { join } from 'node:path'
 import { CallRejectedError, createClient, UndeterminedError } from '@stratakv/client'
 import { type RawClientFixture, rawClientCases } from '@stratakv/client/compliance'
 import { connect } from '@stratakv/client/grpc'
-import {
-  InProcessServers,
-  inProcessRpc,
-  type Logger,
-  noTelemetry,
-  silentLogger,
-  systemClock,
-  systemRandom,
-} from '@stratakv/core'
+import { type Logger, noTelemetry, silentLogger, systemClock, systemRandom } from '@stratakv/core'
+import { InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { type Parts, StorageNode, type StorageNodeOptions } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
 import { anyPorts, serveTestNode } from './support/test-node.ts'

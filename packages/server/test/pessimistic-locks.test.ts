@@ -1,14 +1,7 @@
 // @module-tag slow
 
-import {
-  InProcessServers,
-  inProcessRpc,
-  type LockWait,
-  type LockWaitResult,
-  type Rpc,
-  silentLogger,
-  type WaiterManager,
-} from '@stratakv/core'
+import { type LockWait, type LockWaitResult, type Rpc, silentLogger, type WaiterManager } from '@stratakv/core'
+import { InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { peerToMessage, tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsRequest, type BatchCommandsResponse } from '@stratakv/proto/tikvpb'

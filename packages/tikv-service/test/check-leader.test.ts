@@ -1,4 +1,5 @@
-import { emptyBytes, InProcessServers, inProcessRpc, type Region, type StoreMeta, unary } from '@stratakv/core'
+import { emptyBytes, type Region, type StoreMeta, unary } from '@stratakv/core'
+import { InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { tikvMethods } from '@stratakv/proto'
 import { CheckLeaderResponse } from '@stratakv/proto/kvrpcpb'
 import { simulatedClock } from '@stratakv/testkit'

@@ -476,8 +476,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'leader-goes-to-backlog',
     summary: 'a replica counts as caught up as soon as it has the entries, whether or not it has applied them',
     file: 'raftstore/src/replica/followers.ts',
-    find: 'return !status.isBehind && (status.appliedIndex ?? progress.match) >= index',
-    replacement: 'return progress.match >= index',
+    find: 'return !status.isBehind && status.appliedIndex >= index',
+    replacement: 'return this.#replica.node.progress.get(id)!.match >= index',
     extraChanges: [
       { find: "return status.isBehind ? 'behind' : 'current'", replacement: "return 'current'" },
       {

@@ -1,7 +1,5 @@
 import {
   ClosedError,
-  InProcessServers,
-  inProcessRpc,
   type MethodBinding,
   type MethodDefinition,
   type Rpc,
@@ -11,6 +9,7 @@ import {
   rpcStatus,
   sleep,
 } from '@stratakv/core'
+import { InProcessServers, inProcessRpc } from '@stratakv/memory'
 import type { Host, Network } from './network.ts'
 import type { ProcessClock } from './process-clock.ts'
 

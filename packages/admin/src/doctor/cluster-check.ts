@@ -144,7 +144,7 @@ async function probeCluster(
     const down = report.problems.filter(({ type }) => type === 'store-down' || type === 'pd-member-down')
     const isDown = (id: number) => down.some((each) => each.store_ids.includes(id))
     return [
-      ...members.filter(({ name }) => !down.some((each) => each.member_names?.includes(name))).map(silentMember),
+      ...members.filter(({ name }) => !down.some((each) => each.member_names.includes(name))).map(silentMember),
       ...stores.filter(({ id }) => !isDown(id)).map(silentStore),
       ...(ranges.length === 0 || hasLostQuorum(report) ? [] : [unavailableRegions(ranges)]),
       ...report.problems.map(toFinding),
@@ -173,8 +173,8 @@ function toFinding({ type, severity, message, advice, runbook }: ClusterProblem)
     code: type.toUpperCase().replaceAll('-', '_'),
     location: 'cluster',
     detail: message,
-    advice: [advice?.text, `See ${runbook}`].filter(Boolean).join(' '),
-    ...(advice?.command !== undefined && { command: advice.command }),
+    advice: `${advice.text} See ${runbook}`,
+    ...(advice.command !== undefined && { command: advice.command }),
   }
 }
 

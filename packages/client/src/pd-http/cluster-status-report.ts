@@ -20,10 +20,10 @@ export interface ClusterProblem {
   readonly runbook: string
   /** The stores that have the fault. For `quorum-lost`, all stores of the affected regions. */
   readonly store_ids: readonly number[]
-  /** The PD members that have the fault. PD 0.1.0 omits this and `advice`. */
-  readonly member_names?: readonly string[]
+  /** The PD members that have the fault. */
+  readonly member_names: readonly string[]
   /** What to do, and the shell command for it if there is one. */
-  readonly advice?: { readonly text: string; readonly command?: string }
+  readonly advice: { readonly text: string; readonly command?: string }
 }
 
 /** A PD member as the leader sees it. */
@@ -42,10 +42,9 @@ export interface ClusterProblems {
   /** In decimal. */
   readonly cluster_id: string
   readonly problems: readonly ClusterProblem[]
-  /** PD 0.1.0 omits it. */
-  readonly members?: readonly MemberStatus[]
-  /** Which store could not reach which, by their last heartbeats. This is a problem only if it lasts. PD 0.1.0 omits it. */
-  readonly failed_probes?: readonly { readonly from: number; readonly to: number }[]
+  readonly members: readonly MemberStatus[]
+  /** Which store could not reach which, by their last heartbeats. This is a problem only if it lasts. */
+  readonly failed_probes: readonly { readonly from: number; readonly to: number }[]
   /** Number of machines, or other isolated locations, that can hold a replica. */
   readonly location_count: number
   readonly max_replicas: number

@@ -1,8 +1,5 @@
 import {
   type Clock,
-  type InProcessServer,
-  InProcessServers,
-  inProcessRpc,
   keyInRange,
   type PlacementDriver,
   type Random,
@@ -14,6 +11,7 @@ import {
   type Timestamp,
   unary,
 } from '@stratakv/core'
+import { type InProcessServer, InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { changeDataMethods, peerToMessage, regionToMessage, tikvMethods } from '@stratakv/proto'
 import {
   ChangeDataEvent,

@@ -52,6 +52,7 @@ const pdUnavailable: ClusterProblem = {
   advice: { text: "Restart PD's members. Follow the runbook only if its data or most of them are lost." },
   runbook: 'docs/guides/recovery.md#pd-is-lost',
   store_ids: [],
+  member_names: [],
 }
 
 interface HealthProps {
@@ -91,7 +92,7 @@ function ProblemItem({ severity, message, advice, runbook, store_ids }: ClusterP
     <li class={`advice-${severity}`}>
       <strong class="advice-severity">{severityTitles[severity]}</strong> {message}{' '}
       <span class="muted">
-        {advice?.text} {advice?.command && <code>{advice.command}</code>} See <code>{runbook}</code>
+        {advice.text} {advice?.command && <code>{advice.command}</code>} See <code>{runbook}</code>
       </span>{' '}
       {store_ids.length === 1 && <Link to={`?page=stores&store=${store_ids[0]}`}>Store {store_ids[0]}</Link>}
     </li>

@@ -175,7 +175,7 @@ export class GroupDiscovery {
     if (step.type === 'conflict') this.#deps.onConflict(step.reason)
     if (step.type === 'wait' || step.type === 'conflict') return step.reason
     if (step.type === 'join') {
-      const isReplacing = [...responses.values()].some((it) => it.memberAddresses?.includes(addressOfMember(self)))
+      const isReplacing = [...responses.values()].some((it) => it.memberAddresses.includes(addressOfMember(self)))
       return (isReplacing ? await this.#deps.checkReplacement?.(step.address) : undefined) ?? this.#join(step.address)
     }
     await createGroup(step.members)

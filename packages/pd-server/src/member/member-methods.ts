@@ -56,8 +56,8 @@ export interface DescribeResponse {
   /** See {@link MemberRequestHeader.rebuiltAtMs}. */
   readonly rebuiltAtMs?: number | undefined
   readonly leader: MemberInfo | undefined
-  /** The addresses of the group's members. Version 0.1.0 omits them. */
-  readonly memberAddresses?: readonly string[] | undefined
+  /** The addresses of the group's members. */
+  readonly memberAddresses: readonly string[]
   /** The requested start count as this member has applied it, so it may be out of date. */
   readonly startCount?: string | undefined
   /** The member's sorted join list; `undefined` if it has none. */
@@ -158,7 +158,7 @@ const isDescribeResponse = is.having<DescribeResponse>({
   cluster: is.optional(is.string),
   rebuiltAtMs: is.optional(is.unsigned),
   leader: is.optional(isMemberInfo),
-  memberAddresses: is.optional(is.arrayOf(is.string)),
+  memberAddresses: is.arrayOf(is.string),
   startCount: is.optional(is.string),
   join: is.optional(is.arrayOf(is.string)),
 })

@@ -155,8 +155,7 @@ export class Followers {
   canTakeOver(id: PeerId, index: LogIndex): boolean {
     const status = this.#statuses.get(id)
     if (status === undefined || !this.isCandidate(id)) return false
-    const progress = this.#replica.node.progress.get(id)!
-    return !status.isBehind && (status.appliedIndex ?? progress.match) >= index
+    return !status.isBehind && status.appliedIndex >= index
   }
 
   /** True if the follower gets entries, and its store is neither suspected nor stopping. A down peer is being probed. */

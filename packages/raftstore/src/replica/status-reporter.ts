@@ -97,7 +97,7 @@ export class StatusReporter {
   }
 
   /** Must be called for each append and heartbeat. */
-  onLeaderMessage({ appliedIndex = 0 }: PeerStatus): void {
+  onLeaderMessage({ appliedIndex }: PeerStatus): void {
     this.#applyLag.onLeaderMessage(appliedIndex, this.#replica.progress.applied.index, this.#deps.clock.now())
   }
 

@@ -60,7 +60,15 @@ export class ReplicaFactory {
     const { clock, random, diskSpace, applyQuota, health, flow, leases, detector, commitLatencyHistogram } = deps
     const { replicas, pollQueue, applyScheduler, onElected, onFailed } = deps
     this.#shared = {
-      ...{ clock, random, diskSpace, applyQuota, health, flow, leases, detector, commitLatencyHistogram },
+      clock,
+      random,
+      diskSpace,
+      applyQuota,
+      health,
+      flow,
+      leases,
+      detector,
+      commitLatencyHistogram,
       onElected,
       onFailed,
       confChangeCodec: eraftConfChangeCodec,

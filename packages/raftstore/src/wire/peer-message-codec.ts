@@ -78,7 +78,7 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       extraMsg: extra && ExtraMessage.create({ type: extraTypes[extra], checkPeers: checkPeers.map(peerToMessage) }),
       message: messageToProto(message.message),
       diskUsage: diskUsageNumbers[status.diskUsage],
-      appliedIndex: status.appliedIndex ?? 0,
+      appliedIndex: status.appliedIndex,
       isBehind: status.isBehind,
       dropsEntries: !status.acceptsEntries,
       isLogTooLong: status.isLogTooLong,
@@ -177,7 +177,7 @@ function parseStatus(record: RaftMessage): PeerStatus | undefined {
   if (appliedIndex === 0 && leaseMs === 0 && !hasFlags && diskUsage === 'normal' && limits === undefined)
     return undefined
   return {
-    appliedIndex: appliedIndex || undefined,
+    appliedIndex,
     isBehind,
     acceptsEntries: !dropsEntries,
     diskUsage,

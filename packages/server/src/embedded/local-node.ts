@@ -2,17 +2,10 @@ import { stat } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { inspect } from 'node:util'
 import type { LocalCommit } from '@stratakv/client/internal'
-import {
-  type Clock,
-  InProcessServers,
-  inProcessRpc,
-  type Logger,
-  type Rpc,
-  silentLogger,
-  type Timestamp,
-} from '@stratakv/core'
+import { type Clock, type Logger, type Rpc, silentLogger, type Timestamp } from '@stratakv/core'
 import { assert, checksInvariants, errorMessage } from '@stratakv/core/internal'
 import { getErrno, toFileError } from '@stratakv/file-io/internal'
+import { InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { CompositionError } from '../config/composition-error.ts'
 import type { InternalStore } from '../contracts/internal-store.ts'
 import type { Module } from '../contracts/module.ts'

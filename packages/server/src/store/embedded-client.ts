@@ -3,9 +3,7 @@ import { findKeyspace, originOf, withOrigin } from '@stratakv/client/internal'
 import {
   type ApiVersion,
   type Clock,
-  InProcessServers,
   InvalidArgumentError,
-  inProcessRpc,
   type MethodBinding,
   type PlacementDriver,
   type Random,
@@ -13,6 +11,7 @@ import {
   type Telemetry,
 } from '@stratakv/core'
 import { assert, checkArgument, inBackground, is } from '@stratakv/core/internal'
+import { InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { CompositionError } from '../config/composition-error.ts'
 import { ConfigError } from '../config/config-error.ts'
 import type { Store } from '../contracts/store.ts'

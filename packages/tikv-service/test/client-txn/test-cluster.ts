@@ -3,8 +3,6 @@ import {
   type ApiVersion,
   type Clock,
   emptyBytes,
-  InProcessServers,
-  inProcessRpc,
   type MethodBinding,
   MiB,
   noTelemetry,
@@ -19,7 +17,7 @@ import {
 } from '@stratakv/core'
 import { type RpcServer, startRpcServer } from '@stratakv/grpc'
 import { grpcRpc } from '@stratakv/grpc/channel'
-import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
+import { createMemoryDisk, createMemoryEngine, InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { openPlacementDriver } from '@stratakv/pd-server'
 import { createDeadlockDetector, createWaiterManager, inProcessDeadlockClient } from '@stratakv/pessimistic-lock'
 import { tikvMethods } from '@stratakv/proto'

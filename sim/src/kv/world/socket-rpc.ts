@@ -5,8 +5,6 @@
 import {
   type Clock,
   ClosedError,
-  InProcessServers,
-  inProcessRpc,
   type MethodBinding,
   type MethodDefinition,
   type Rpc,
@@ -18,6 +16,7 @@ import {
   type Timer,
 } from '@stratakv/core'
 import { errorMessage } from '@stratakv/core/internal'
+import { InProcessServers, inProcessRpc } from '@stratakv/memory'
 import type { SimulatedSocket } from './unix-socket.ts'
 
 const address = 'owner:1'

@@ -1,6 +1,7 @@
 // @module-tag slow
-import { InProcessServers, inProcessRpc, systemClock } from '@stratakv/core'
+import { systemClock } from '@stratakv/core'
 import { rpcCompliance } from '@stratakv/core/compliance'
+import { InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
 
 rpcCompliance(

@@ -1,7 +1,4 @@
 import {
-  InProcessAddressInUseError,
-  InProcessServers,
-  inProcessRpc,
   isPromise,
   type MethodDefinition,
   type MethodKind,
@@ -10,6 +7,7 @@ import {
   streaming,
   unary,
 } from '@stratakv/core'
+import { InProcessAddressInUseError, InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 

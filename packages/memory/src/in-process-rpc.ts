@@ -1,8 +1,21 @@
-import { checkArgument, is } from './arguments.ts'
-import { assert } from './assert.ts'
-import { inBackground } from './async-context.ts'
-import type { Clock, Timer } from './clock.ts'
-import { ClosedError, StrataError } from './errors.ts'
+import {
+  type Clock,
+  ClosedError,
+  isPromise,
+  type MaybePromise,
+  type MethodBinding,
+  type MethodDefinition,
+  type Rpc,
+  type RpcCall,
+  type RpcCallOptions,
+  type RpcCallStream,
+  RpcStatusError,
+  type RpcSupports,
+  rpcStatus,
+  StrataError,
+  type Timer,
+} from '@stratakv/core'
+import { assert, checkArgument, inBackground, is } from '@stratakv/core/internal'
 import {
   CallSignal,
   cancelledByCaller,
@@ -12,13 +25,10 @@ import {
   type StreamHost,
   toStatusError,
 } from './in-process-stream.ts'
-import { isPromise, type MaybePromise } from './maybe-promise.ts'
-import type { Rpc, RpcCallOptions, RpcCallStream, RpcSupports } from './rpc.ts'
-import { type MethodBinding, type MethodDefinition, type RpcCall, RpcStatusError, rpcStatus } from './rpc-service.ts'
 
 /** Another in-process server already uses the address. */
 export class InProcessAddressInUseError extends StrataError {
-  readonly code = 'CORE_IN_PROCESS_ADDRESS_IN_USE'
+  readonly code = 'MEMORY_IN_PROCESS_ADDRESS_IN_USE'
   readonly address: string
   constructor(address: string) {
     super(`in-process address ${address} is already in use`)
@@ -120,13 +130,8 @@ export interface InProcessRpcDeps {
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import {
- *   InProcessServers,
- *   inProcessRpc,
- *   jsonMessage,
- *   systemClock,
- *   unary,
- * } from '@stratakv/core'
+ * import { jsonMessage, systemClock, unary } from '@stratakv/core'
+ * import { InProcessServers, inProcessRpc } from '@stratakv/memory'
  *
  * const text = jsonMessage<string>()
  * const path = '/demo.Echo/Upper'

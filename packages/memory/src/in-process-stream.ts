@@ -1,9 +1,14 @@
-import { assert } from './assert.ts'
-import type { Clock, Timer } from './clock.ts'
-import { errorMessage } from './errors.ts'
-import type { RpcCallOptions, RpcCallStream } from './rpc.ts'
-import { type MethodBinding, RpcStatusError, type RpcStream, rpcStatus } from './rpc-service.ts'
-import { queueMicrotask } from './timers.ts'
+import {
+  type Clock,
+  type MethodBinding,
+  type RpcCallOptions,
+  type RpcCallStream,
+  RpcStatusError,
+  type RpcStream,
+  rpcStatus,
+  type Timer,
+} from '@stratakv/core'
+import { assert, errorMessage, queueMicrotask } from '@stratakv/core/internal'
 
 /**
  * `write` returns false once this many messages are queued. This is the high-water mark of Node's object streams, which
