@@ -14,6 +14,7 @@ import { maxBacklogMs, maxRecoveryMs, minuteMs } from './settings.ts'
 export class Operator {
   readonly #cluster: SimulatedCluster
   readonly #drainer: StoreDrainer
+  #drainingStoreId: number | undefined
 
   constructor(cluster: SimulatedCluster) {
     this.#cluster = cluster
@@ -22,6 +23,11 @@ export class Operator {
       change: async (method: string, path: string, body?: unknown) => void (await this.request(method, path, body)),
     }
     this.#drainer = new StoreDrainer({ pd, clock: cluster.clock, onProgress() {} })
+  }
+
+  /** The store whose leaders the operator is moving away, in order to stop it. */
+  get drainingStoreId(): number | undefined {
+    return this.#drainingStoreId
   }
 
   /** Runs the advised command, which must work. Returns false if the advice needs the fault itself to be repaired. */
@@ -36,6 +42,7 @@ export class Operator {
   /** Stops a node by the runbook. Returns false, and leaves it running, if `drain` does not call that safe. */
   async stop(node: ClusterNode): Promise<boolean> {
     const target = await this.#drainer.findStore(node.store.address)
+    this.#drainingStoreId = target.store.id
     try {
       await this.#drainer.begin(target, 3600)
       await this.#drainer.awaitStoppable(target, 2 * minuteMs)
@@ -43,9 +50,11 @@ export class Operator {
       if (!isRefusal(error)) throw error
       this.#cluster.logger.info(`drain has refused: ${error.message}`)
       await this.#drainer.end(target)
+      this.#drainingStoreId = undefined
       return false
     }
     await node.shutDown()
+    this.#drainingStoreId = undefined
     return true
   }
 

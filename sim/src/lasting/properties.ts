@@ -2,6 +2,7 @@ import { physicalMs, type Region } from '@stratakv/core'
 import type { ClusterProblem } from '@stratakv/pd-server'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 import type { StoreMachine, StoreProcess } from '../world/simulated-store.ts'
+import type { Operator } from './operator.ts'
 import { minuteMs, storeConfig } from './settings.ts'
 
 /** The report must not be clean once a property has been false for this long. PD itself waits for three minutes. */
@@ -24,6 +25,7 @@ interface Verdict {
  */
 export class PropertyChecker {
   readonly #cluster: SimulatedCluster
+  readonly #operator: Operator
   /** By the type of problem that denies the property. */
   readonly #history = new Map<string, { trueAt: number; doubtedAt: number }>()
   readonly #processes = new Map<StoreMachine, { last: StoreProcess | undefined; restartedAt: number[] }>()
@@ -31,8 +33,9 @@ export class PropertyChecker {
   #excessLeaders = 0
   #gcAgeMs = 0
 
-  constructor(cluster: SimulatedCluster) {
+  constructor(cluster: SimulatedCluster, operator: Operator) {
     this.#cluster = cluster
+    this.#operator = operator
   }
 
   /** Must be called every few seconds. Returns a violation. */
@@ -49,11 +52,16 @@ export class PropertyChecker {
       if (isInDoubt) history.doubtedAt = now
 
       const isDue = now - history.trueAt > maxUnnoticedMs && (hasHistory || type === 'single-point-of-failure')
-      if (problems?.length === 0 && isDue) return `the report is clean, but lacks ${type}`
+      if (problems?.length === 0 && isDue)
+        return `the report is clean, but lacks ${type}; leaders per store: ${this.#leaderCounts()}`
       const reported = problems?.find((problem) => problem.type === type)
       if (reported !== undefined && now - history.doubtedAt > maxStaleMs) return `a false alarm: ${reported.message}`
     }
     return undefined
+  }
+
+  #leaderCounts(): string {
+    return this.#cluster.machines.map(({ running }) => running?.node.store.leaderRegions.length ?? 'down').join(', ')
   }
 
   #verdicts(): Record<string, Verdict> {
@@ -94,7 +102,10 @@ export class PropertyChecker {
     return { isFalse: mostWithin(5 * minuteMs) >= 3, isInDoubt: mostWithin(hourMs) >= 3 }
   }
 
-  /** Counts only pairs of stores that share most regions, because a leader cannot move anywhere else. */
+  /**
+   * Counts only pairs of stores that share most regions, because a leader cannot move anywhere else. A store that is being
+   * drained is meant to have no leaders.
+   */
   #balance(running: readonly StoreProcess[]): Verdict {
     const stores = running.map(({ node: { store } }) => ({ id: store.storeId, led: store.leaderRegions }))
     const excess = (slack: number, minShared: number) =>
@@ -102,7 +113,8 @@ export class PropertyChecker {
         stores.flatMap((low) => {
           const shared = high.led.filter(({ peers }) => peers.some(({ storeId }) => storeId === low.id))
           const count = high.led.length - 2 * low.led.length - slack
-          return count > 0 && shared.length >= minShared ? count : []
+          const isTarget = low.id !== this.#operator.drainingStoreId
+          return isTarget && count > 0 && shared.length >= minShared ? count : []
         }),
       )
     const work = Math.max(0, ...excess(12, 5))

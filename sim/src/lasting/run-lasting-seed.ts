@@ -99,7 +99,7 @@ class LastingRun {
     })
     this.workload = new Overwrites(this.cluster)
     this.#operator = new Operator(this.cluster)
-    this.#properties = new PropertyChecker(this.cluster)
+    this.#properties = new PropertyChecker(this.cluster, this.#operator)
     this.cluster.raftChecker.onLeaderTransfer = (regionId, storeId) => {
       const target = this.cluster.machineOf(storeId)!
       const leftMs = Math.round(backlogMs(target, regionId))
