@@ -107,7 +107,7 @@ export class GcCoordinator {
   #lastSafePoint: Timestamp | undefined
   /** By how much the last run stayed behind its target, in ms. */
   #heldBackMs = 0
-  /** From when GC counts as delayed: the first of the consecutive failed or skipped runs, or the end of a usual pause. */
+  /** From when GC counts as delayed: the first of the consecutive failed or skipped runs, or the end of a usual pause or run. */
   #delayedSince: Instant | undefined
   /** Set between scheduled runs. */
   #timer: Timer | undefined
@@ -128,7 +128,7 @@ export class GcCoordinator {
   }
 
   /**
-   * How far a transaction, a long-lived reader, a service safe point, or failed or rare runs hold the safe point back, in ms. 0
+   * How far a transaction, a long-lived reader, a service safe point, or failed, slow or rare runs hold the safe point back, in ms. 0
    * unless this store is the GC leader, and while an application other than TiDB manages the safe point.
    */
   get lagMs(): number {
@@ -274,16 +274,16 @@ export class GcCoordinator {
     })
   }
 
-  #markDelayed(): void {
-    this.#delayedSince = Math.min(this.#delayedSince ?? Infinity, this.#deps.clock.now())
+  #markDelayed(since = this.#deps.clock.now()): void {
+    this.#delayedSince = Math.min(this.#delayedSince ?? Infinity, since)
   }
 
   /**
    * Runs GC if this store is the GC leader, and logs the result. Returns the delay until the next run in milliseconds.
    */
   async #tick(): Promise<number> {
-    const { logger, isGcLeader } = this.#deps
-    const { runIntervalMs, isEnabled = true } = this.#options
+    const { clock, logger, isGcLeader } = this.#deps
+    const { runIntervalMs, isEnabled = true, noticeMs = safePointCacheIntervalMs } = this.#options
     if (!isEnabled || !isGcLeader()) {
       // Another store may be advancing the safe point. Forget the last value, so that this store does not mistake that
       // progress for external GC if it later becomes the GC leader.
@@ -297,10 +297,15 @@ export class GcCoordinator {
       return Math.min(recheckIntervalMs, runIntervalMs)
     }
 
+    // A run that waits for an unreachable store delays GC from when it should have ended.
+    const dueAt = clock.now() + noticeMs
+    this.#markDelayed(dueAt)
     try {
       const outcome = await this.run()
       const isBuiltIn = outcome.type === 'advanced' || outcome.type === 'blocked'
-      this.#delayedSince = isBuiltIn ? this.#deps.clock.now() + usualIntervalMs : undefined
+      this.#delayedSince = isBuiltIn ? clock.now() + usualIntervalMs : undefined
+      // The run chose its safe point at its start.
+      if (outcome.type === 'advanced') this.#heldBackMs += Math.max(0, clock.now() - dueAt)
       if (outcome.type === 'external') this.#heldBackMs = 0
       this.#runCounter.add(1, outcome.type)
       this.#logOutcome(outcome)

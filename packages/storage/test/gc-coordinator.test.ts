@@ -1,5 +1,5 @@
 import { builtInGcCaller, externalGcRecord, MalformedRecordError } from '@stratakv/cluster-records'
-import { composeTimestamp, noTelemetry, type Timestamp } from '@stratakv/core'
+import { composeTimestamp, noTelemetry, sleep, type Timestamp } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { type EmbeddedPlacementDriver, etcdRecords, neverExpires, openPlacementDriver } from '@stratakv/pd-server'
 import { flushPromises, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
@@ -250,6 +250,22 @@ describe('the schedule', () => {
     expect(coordinator.lagMs).toBe(0)
     await clock.advance(30 * minute)
     expect(coordinator.lagMs).toBe(30 * minute)
+  })
+
+  it('counts the time for which a run hangs as lag, until the next run has caught up', async () => {
+    const hangMs = 30 * minute
+    resolve = () => sleep(clock, hangMs).then(() => nothingLeft)
+    coordinator.start()
+    await clock.advance(minute + hangMs)
+    expect(coordinator.lagMs, 'beyond the usual duration of a run').toBe(hangMs - safePointCacheIntervalMs)
+
+    resolve = async () => nothingLeft
+    await clock.advance(safePointCacheIntervalMs + minute)
+    expect(pd.gc.gcSafePoint).toBe(aimAt(minute))
+    expect(coordinator.lagMs, 'with the safe point from before the hang').toBe(hangMs)
+
+    await clock.advance(10 * minute + safePointCacheIntervalMs)
+    expect(coordinator.lagMs, 'after the next run').toBe(0)
   })
 
   it('retries a minute after a failure', async () => {
