@@ -42,6 +42,26 @@ describe('a store whose log fails', () => {
   })
 })
 
+it('a store that an observer closes creates no replica for a split that it was applying', async () => {
+  const { store, kv } = await startStore()
+  await store.waitForSoleVoterLeaders()
+  store.observe({ onWrite: () => void store.close() })
+  const replica = store.replicas.get(1)!
+  const requests = [{ splitKey: Uint8Array.of(5), regionId: 2, peerIds: [4] }]
+
+  // Both commands are applied in one batch, and the observer is called between them.
+  const { epoch } = replica.region
+  await Promise.allSettled([
+    kv.write({ regionId: 1 }, [change]),
+    replica.propose({ epoch, body: { type: 'split', requests, rightDerive: true } }),
+  ])
+  await store.close()
+
+  expect(replica.region.epoch.version, 'the split was applied').toBe(epoch.version + 1)
+  expect(store.replicas.get(2)).toBeUndefined()
+  expect(store.failure).toBeUndefined()
+})
+
 describe('an unexpected exception', () => {
   const bug = new Error('a bug')
   const throwing = () => {

@@ -418,11 +418,14 @@ export class RaftStore {
     for (const component of [health, liveness, failover]) component.close()
     const { failure } = this.#state
     const rejection = new StoreStoppedError(this.storeId, failure && { cause: failure })
-    for (const replica of this.replicas.values()) replica.stop(rejection, 'failure')
+    // A split can create a running replica of a region that is in transition. One that is being removed is stopped already.
+    for (const replica of this.replicas.valuesIncludingInactive())
+      if (replica.stopped === undefined || !this.replicas.isInTransition(replica.regionId))
+        replica.stop(rejection, 'failure')
   }
 
   #assertStopped(): void {
-    for (const { stopped } of this.replicas.values())
+    for (const { stopped } of this.replicas.valuesIncludingInactive())
       assert(stopped !== undefined, 'a store that has stopped has no running replica')
   }
 

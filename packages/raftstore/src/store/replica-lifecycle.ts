@@ -155,7 +155,8 @@ export class ReplicaLifecycle {
   /** Adds the replica of a region created by a split. Returns `undefined` if this store gets none. */
   #addSplitReplica(region: Region): Replica | undefined {
     const reserved = this.#deps.splits.take(region.id)
-    if (reserved === undefined) return undefined
+    // An earlier entry of the same batch, or an observer, can have stopped the store.
+    if (reserved === undefined || this.#deps.isStopped()) return undefined
     const meta = region.peers.find(({ storeId }) => storeId === this.#deps.storeId)!
     // A message from a store that applied the split earlier may already have created an uninitialized replica, which
     // may have voted.
