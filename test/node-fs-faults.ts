@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type FaultInjector, sweepFaults } from '@stratakv/testkit/internal'
+import { expectNoLeakAtAnyFault, type FaultInjector } from '@stratakv/testkit/internal'
 import { vi } from 'vitest'
 import { defaultWriteSyscalls } from '../packages/file-io/src/write-fully.ts'
 
@@ -18,11 +18,11 @@ const calls = [...`${pathCalls} ${descriptorCalls} chmod unlink rmdir`.split(' '
 const { mkdirSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, realpathSync, rmSync } = fs
 
 /**
- * Like `sweepFaults`, for code that uses `node:fs` directly. Each run gets a new directory, with a copy of `template` if
+ * Like `expectNoLeakAtAnyFault`, for code that uses `node:fs` directly. Each run gets a new directory, with a copy of `template` if
  * there is one. Only the calls in it and in the temporary directory fail. Leaks are those that the kernel lists, so they
  * include Unix sockets, and the files of native code, whose calls never fail. The temporary directory must also be empty after each run.
  */
-export async function sweepNodeFsFaults(
+export async function expectNoLeakAtAnyNodeFsFault(
   scenario: (directory: string) => Promise<unknown>,
   template?: string,
 ): Promise<number> {
@@ -48,7 +48,7 @@ export async function sweepNodeFsFaults(
   try {
     // Modules must be loaded before the first injection, because they may keep the functions that they import.
     await run()
-    return await sweepFaults(run)
+    return await expectNoLeakAtAnyFault(run)
   } finally {
     vi.unstubAllEnvs()
     rmSync(root, { recursive: true })

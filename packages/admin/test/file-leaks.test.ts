@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import type { FileSystem } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { seededRandom } from '@stratakv/testkit'
-import { sweepFaults } from '@stratakv/testkit/internal'
+import { expectNoLeakAtAnyFault } from '@stratakv/testkit/internal'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { canListOpenFiles, sweepNodeFsFaults } from '../../../test/node-fs-faults.ts'
+import { canListOpenFiles, expectNoLeakAtAnyNodeFsFault } from '../../../test/node-fs-faults.ts'
 import { readChain } from '../src/backup/backup-chain.ts'
 import { BackupState } from '../src/backup/backup-state.ts'
 import { ChangeLogWriter } from '../src/backup/change-log.ts'
@@ -35,7 +35,7 @@ async function backUp(fs: FileSystem, changeCount: number, options: object = {})
 }
 
 it('a backup and its restore leak no file or lock at any fault', async () => {
-  const callCount = await sweepFaults(async (faults) => {
+  const callCount = await expectNoLeakAtAnyFault(async (faults) => {
     const fs = faults.wrap(newDisk())
     await backUp(fs, 2)
     const task = { ...defaultRestoreOptions, directories: ['/backup'], sortBufferBytes: 1 }
@@ -47,7 +47,7 @@ it('a backup and its restore leak no file or lock at any fault', async () => {
 it('an encrypted backup leaks no file at any fault', async () => {
   const { identity, recipient } = await generateBackupKeyPair()
   const identities = await parseIdentities([identity])
-  const callCount = await sweepFaults(async (faults) => {
+  const callCount = await expectNoLeakAtAnyFault(async (faults) => {
     const fs = faults.wrap(newDisk())
     await backUp(fs, 0, { recipients: [recipient] })
     const deps = { ...backupDeps(fs, new MemoryCluster(8n)), identities }
@@ -60,7 +60,7 @@ it('the merge of sorted runs leaks no file at any fault', async () => {
   const disk = newDisk()
   await backUp(disk, 17)
   const chain = await readChain(disk, ['/backup'])
-  const callCount = await sweepFaults(async (faults) => {
+  const callCount = await expectNoLeakAtAnyFault(async (faults) => {
     const temporary = { fs: faults.wrap(newDisk()), directory: '.' }
     const deps = { ...backupDeps(disk, new MemoryCluster()), temporary }
     const ranges = [{ start: new Uint8Array(0), end: new Uint8Array(0) }]
@@ -71,7 +71,7 @@ it('the merge of sorted runs leaks no file at any fault', async () => {
 
 it('a repair of the marker leaks no file at any fault', async () => {
   const report = { findings: [{ repair: 'rewrite-marker' }], facts: { clusterIds: {} } } as unknown as DoctorReport
-  const callCount = await sweepFaults(async (faults) => {
+  const callCount = await expectNoLeakAtAnyFault(async (faults) => {
     const disk = newDisk()
     await disk.createDirectory('/data')
     await replaceFile(disk, '/data/STRATAKV', Uint8Array.of(1))
@@ -87,7 +87,7 @@ describe.runIf(canListOpenFiles)('on the local disk', () => {
     onTestFinished(() => rm(template, { recursive: true }))
     for (const changeCount of [0, 1])
       await backUp(createNodeFileSystem(), changeCount, { directory: `${template}/${changeCount}` })
-    const callCount = await sweepNodeFsFaults(async (directory) => {
+    const callCount = await expectNoLeakAtAnyNodeFsFault(async (directory) => {
       const decisions = await pruneBackups(directory, { keepSeconds: 1 })
       expect(decisions).toContainEqual(expect.objectContaining({ keptBecause: undefined }))
     }, template)
@@ -96,14 +96,17 @@ describe.runIf(canListOpenFiles)('on the local disk', () => {
 
   it('the doctor leaks no file, lock or temporary directory at any fault', async () => {
     const { dataDir } = await StoppedNode.create({ 'storage.engine': 'sqlite', 'storage.reserve-space': 0 })
-    const callCount = await sweepNodeFsFaults((directory) => inspectDataDirectory(directory), dataDir)
+    const callCount = await expectNoLeakAtAnyNodeFsFault((directory) => inspectDataDirectory(directory), dataDir)
     expect(callCount).toBeGreaterThan(100)
   })
 
   it('a rebuild of PD leaks no file, lock or temporary directory at any fault', async () => {
     const { dataDir } = await StoppedNode.create({ 'storage.engine': 'sqlite', 'storage.reserve-space': 0 })
     await rm(`${dataDir}/pd`, { recursive: true })
-    const callCount = await sweepNodeFsFaults((directory) => rebuildPd(directory, { confirm: () => true }), dataDir)
+    const callCount = await expectNoLeakAtAnyNodeFsFault(
+      (directory) => rebuildPd(directory, { confirm: () => true }),
+      dataDir,
+    )
     expect(callCount).toBeGreaterThan(100)
   })
 })

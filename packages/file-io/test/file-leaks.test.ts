@@ -2,10 +2,10 @@ import { createNodeFileSystem } from '@stratakv/file-io'
 import { lockFileShared, verifyFileSystem, watchDisks } from '@stratakv/file-io/internal'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
-import { canListOpenFiles, sweepNodeFsFaults } from '../../../test/node-fs-faults.ts'
+import { canListOpenFiles, expectNoLeakAtAnyNodeFsFault } from '../../../test/node-fs-faults.ts'
 
 it.runIf(canListOpenFiles)('leaks no file or lock at any fault', async () => {
-  const callCount = await sweepNodeFsFaults(async (directory) => {
+  const callCount = await expectNoLeakAtAnyNodeFsFault(async (directory) => {
     const fs = createNodeFileSystem()
     await (await fs.lock(`${directory}/LOCK`)).release()
     await (await lockFileShared(`${directory}/LOCK`)).release()

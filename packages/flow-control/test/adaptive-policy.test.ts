@@ -61,7 +61,7 @@ describe('adaptive policy', () => {
       seconds: 900,
       policy: new AdaptivePolicy(thresholds, replicated),
       offeredBytes: () => MiB(10),
-      followedShare: 2,
+      replicatedBytesPerClientByte: 2,
     })
     expect(stalled(steadyState(run))).toEqual([])
   })

@@ -2,7 +2,7 @@ import { noTelemetry } from '@stratakv/core'
 import { createMemoryDisk, createMemoryRaftLog, InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { openPlacementDriver, PlacementDriverMember } from '@stratakv/pd-server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
-import { type FaultInjector, sweepFaults } from '@stratakv/testkit/internal'
+import { expectNoLeakAtAnyFault, type FaultInjector } from '@stratakv/testkit/internal'
 import { expect, it } from 'vitest'
 import { markOutdated } from '../src/member/member-directory.ts'
 import { readMetadataFile } from '../src/metadata-inspection.ts'
@@ -15,7 +15,7 @@ function createDeps(faults: FaultInjector) {
 }
 
 it('a standalone PD leaks no file, lock or timer at any fault', async () => {
-  const callCount = await sweepFaults(async (faults) => {
+  const callCount = await expectNoLeakAtAnyFault(async (faults) => {
     const deps = createDeps(faults)
     try {
       for (let count = 0; count < 2; count++) {
@@ -31,7 +31,7 @@ it('a standalone PD leaks no file, lock or timer at any fault', async () => {
 })
 
 it('a member leaks no file, lock or timer at any fault', async () => {
-  const callCount = await sweepFaults(async (faults) => {
+  const callCount = await expectNoLeakAtAnyFault(async (faults) => {
     const deps = createDeps(faults)
     const { clock } = deps
     const memberDeps = {

@@ -1,6 +1,6 @@
 // @module-tag slow
 import { systemClock } from '@stratakv/core'
-import { sweepFaults } from '@stratakv/testkit/internal'
+import { expectNoLeakAtAnyFault } from '@stratakv/testkit/internal'
 import { expect, it } from 'vitest'
 import { checkLogFormat } from '../src/format-check.ts'
 import { openRaftEngine } from '../src/index.ts'
@@ -30,7 +30,7 @@ const tornTail = new Uint8Array(40).fill(7)
 it('an engine leaks no file or lock at any fault of recovery, writes, purge and close', async () => {
   const options = { directory, spillDirectory, targetFileSize: 1024, purgeThreshold: 2048, prefillForRecycle: true }
   // The sweep fails each file call in turn, and throws if a file or a lock is still open afterwards.
-  const callCount = await sweepFaults(async (faults) => {
+  const callCount = await expectNoLeakAtAnyFault(async (faults) => {
     const fileSystem = faults.wrap(await createLog(tornTail))
     await checkLogFormat(fileSystem, directory)
     const log = await openRaftEngine({ fileSystem, clock }, { ...options, batchCompressionThreshold: 0 })
@@ -50,14 +50,14 @@ it('an engine leaks no file if a listener throws while it opens', async () => {
   const onFileOpened = () => {
     throw new Error('faulty listener')
   }
-  await sweepFaults(async (faults) => {
+  await expectNoLeakAtAnyFault(async (faults) => {
     const deps = { fileSystem: faults.wrap(await createLog(tornTail)), clock, listeners: [{ onFileOpened }] }
     await expect(openRaftEngine(deps, { directory, spillDirectory })).rejects.toThrow()
   })
 })
 
 it('the tools leak no file or lock at any fault', async () => {
-  const callCount = await sweepFaults(async (faults) => {
+  const callCount = await expectNoLeakAtAnyFault(async (faults) => {
     const deps = { fileSystem: faults.wrap(await createLog(tornTail)) }
     await checkLog(deps, { paths })
     await applyRepair(deps, await planRepair(deps, { paths }))

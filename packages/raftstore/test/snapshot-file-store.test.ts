@@ -2,7 +2,7 @@ import { type FileSystem, seededRandom } from '@stratakv/core'
 import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { newMessage } from '@stratakv/raft/internal'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
-import { sweepFaults } from '@stratakv/testkit/internal'
+import { expectNoLeakAtAnyFault } from '@stratakv/testkit/internal'
 import { createReferenceChecksum } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { DiskSpaceGuard } from '../src/disk-space-guard.ts'
@@ -91,7 +91,7 @@ describe('a completely received snapshot', () => {
 })
 
 it('leaks no file at any fault, and keeps no incomplete one', async () => {
-  const callCount = await sweepFaults(async (faults) => {
+  const callCount = await expectNoLeakAtAnyFault(async (faults) => {
     const disk = createMemoryDisk({ random: seededRandom(1) })
     await disk.createDirectory('/snap')
     try {

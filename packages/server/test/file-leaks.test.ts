@@ -4,9 +4,9 @@ import { MiB } from '@stratakv/core'
 import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
 import { StorageNode } from '@stratakv/server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
-import { sweepFaults } from '@stratakv/testkit/internal'
+import { expectNoLeakAtAnyFault } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
-import { canListOpenFiles, sweepNodeFsFaults } from '../../../test/node-fs-faults.ts'
+import { canListOpenFiles, expectNoLeakAtAnyNodeFsFault } from '../../../test/node-fs-faults.ts'
 import { saveConfigFile } from '../src/config/config-file.ts'
 import { listenInDirectory } from '../src/embedded/directory-socket.ts'
 import { createReadOnlyCopy } from '../src/embedded/read-only-copy.ts'
@@ -15,7 +15,7 @@ import { overriding, simulatedParts } from './support/simulated-node.ts'
 
 it('a node leaks no file or lock at any fault of its start, a write and its shutdown', async () => {
   const config = { 'storage.record-cache.capacity': MiB(1), 'storage.reserve-space': 0 }
-  const callCount = await sweepFaults(async (faults) => {
+  const callCount = await expectNoLeakAtAnyFault(async (faults) => {
     const [clock, random, engine] = [simulatedClock(), seededRandom(1), createMemoryEngine()]
     const parts = {
       ...simulatedParts(clock, random),
@@ -35,14 +35,14 @@ describe.runIf(canListOpenFiles)('on the local disk', () => {
     mkdirSync(`${template}/kv`)
     for (const name of ['LOCK', 'kv/1.sst', 'kv/2.sst', 'kv/CURRENT']) writeFileSync(`${template}/${name}`, '')
     const scenario = async (directory: string) => (await createReadOnlyCopy(directory)).remove()
-    expect(await sweepNodeFsFaults(scenario, template)).toBeGreaterThan(10)
+    expect(await expectNoLeakAtAnyNodeFsFault(scenario, template)).toBeGreaterThan(10)
   })
 
   it('saving the configuration leaks no file at any fault', async () => {
     const template = temporaryDirectory()
     writeFileSync(`${template}/node.toml`, '')
     const scenario = (directory: string) => saveConfigFile(`${directory}/node.toml`, new Map([['log.level', 'warn']]))
-    expect(await sweepNodeFsFaults(scenario, template)).toBeGreaterThan(5)
+    expect(await expectNoLeakAtAnyNodeFsFault(scenario, template)).toBeGreaterThan(5)
   })
 
   it('a directory with a long path leaks no socket at any fault', async () => {
@@ -50,6 +50,6 @@ describe.runIf(canListOpenFiles)('on the local disk', () => {
     const template = temporaryDirectory()
     mkdirSync(`${template}/${name}`)
     const scenario = async (directory: string) => (await listenInDirectory(`${directory}/${name}`)).close()
-    expect(await sweepNodeFsFaults(scenario, template)).toBeGreaterThan(4)
+    expect(await expectNoLeakAtAnyNodeFsFault(scenario, template)).toBeGreaterThan(4)
   })
 })

@@ -119,7 +119,12 @@ describe('a loopback address', () => {
    * Rejects if the store must not start. Otherwise resolves to whether it hides its status port.
    * @param addresses those of the other stores
    */
-  const checkStore = (given: Partial<Config>, pd: string, addresses: string[] = [], isPresent = async () => true) =>
+  const checkStoreWithPdAt = (
+    given: Partial<Config>,
+    pd: string,
+    addresses: string[] = [],
+    isPresent = async () => true,
+  ) =>
     checkStoreAddresses(
       configSchema().complete({ ...given, 'pd.endpoints': [pd] }),
       { addresses, isPresent },
@@ -129,29 +134,31 @@ describe('a loopback address', () => {
   const checkMember = async (join: string) => checkMemberAddress(await withJoinList(join, {}), machine)
 
   it.each(['10.0.0.2:2379', 'db2:2379'])('is refused for a store whose PD is at %s', async (pd) => {
-    await expect(checkStore({}, pd)).rejects.toMatchObject(refusal('server.addr'))
-    await expect(checkStore({ 'server.addr': '0.0.0.0:1' }, pd)).rejects.toMatchObject(refusal('server.advertise-addr'))
+    await expect(checkStoreWithPdAt({}, pd)).rejects.toMatchObject(refusal('server.addr'))
+    await expect(checkStoreWithPdAt({ 'server.addr': '0.0.0.0:1' }, pd)).rejects.toMatchObject(
+      refusal('server.advertise-addr'),
+    )
   })
 
   it.each(['127.0.0.1:2379', 'localhost:2379', '10.0.0.1:2379', 'db1:2379'])(
     'is accepted with PD at %s',
     async (pd) => {
-      expect(await checkStore({}, pd, ['127.0.0.1:1', '10.0.0.1:2']), 'hides its status port').toBe(false)
+      expect(await checkStoreWithPdAt({}, pd, ['127.0.0.1:1', '10.0.0.1:2']), 'hides its status port').toBe(false)
     },
   )
 
   it('is accepted if the stores on other machines are gone, as after a move of the cluster', async () => {
-    await expect(checkStore({}, 'db1:2379', ['db2:1'])).rejects.toMatchObject(refusal('db2:1'))
+    await expect(checkStoreWithPdAt({}, 'db1:2379', ['db2:1'])).rejects.toMatchObject(refusal('db2:1'))
     const isPresent = async () => false
-    expect(await checkStore({}, 'db1:2379', ['db2:1'], isPresent), 'hides its status port').toBe(false)
+    expect(await checkStoreWithPdAt({}, 'db1:2379', ['db2:1'], isPresent), 'hides its status port').toBe(false)
   })
 
   it('is not advertised for the status port', async () => {
     const given = { 'server.addr': '10.0.0.1:1' }
-    const hidesStatusPort = (config: Partial<Config>) => checkStore(config, 'db2:2379')
+    const hidesStatusPort = (config: Partial<Config>) => checkStoreWithPdAt(config, 'db2:2379')
     expect(await hidesStatusPort(given)).toBe(true)
     expect(await hidesStatusPort({ ...given, 'server.status-addr': '0.0.0.0:2' })).toBe(false)
-    const explicit = checkStore({ ...given, 'server.advertise-status-addr': 'localhost:2' }, 'db2:2379')
+    const explicit = checkStoreWithPdAt({ ...given, 'server.advertise-status-addr': 'localhost:2' }, 'db2:2379')
     await expect(explicit).rejects.toMatchObject(refusal('server.advertise-status-addr'))
   })
 

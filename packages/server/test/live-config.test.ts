@@ -51,8 +51,10 @@ describe('an online config change', () => {
     for (const key of onlineKeys) {
       const { format, default: value } = schema.keys.get(key)!
       await config.change({ [key]: (format as (value: unknown) => unknown)(value) })
-      // A value of the wrong type is rejected with the name of its key.
-      await config.change({ [key]: 'true' }).catch((error) => expect(error.message).toContain(key))
+      // Boolean keys accept this text. The others reject it, and name the key.
+      const change = config.change({ [key]: 'true' })
+      if (typeof value === 'boolean') await change
+      else await expect(change).rejects.toThrow(key)
     }
   })
 

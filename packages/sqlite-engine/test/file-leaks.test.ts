@@ -1,13 +1,13 @@
 // @module-tag long
 import { openSqliteEngine } from '@stratakv/sqlite-engine'
 import { expect, it } from 'vitest'
-import { canListOpenFiles, sweepNodeFsFaults } from '../../../test/node-fs-faults.ts'
+import { canListOpenFiles, expectNoLeakAtAnyNodeFsFault } from '../../../test/node-fs-faults.ts'
 
 it.runIf(canListOpenFiles)(
   'leaks no file or lock at any fault of creating, writing, closing and reopening',
   async () => {
     const key = Uint8Array.of(1)
-    const callCount = await sweepNodeFsFaults(async (directory) => {
+    const callCount = await expectNoLeakAtAnyNodeFsFault(async (directory) => {
       for (const readOnly of [false, false, true]) {
         const engine = await openSqliteEngine({ path: `${directory}/kv`, readOnly })
         try {

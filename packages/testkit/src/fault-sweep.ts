@@ -55,7 +55,7 @@ export class FaultInjector {
  * @returns the number of calls of a run without a fault
  * @throws an error that lists the runs that left a resource open
  */
-export async function sweepFaults(scenario: (faults: FaultInjector) => Promise<unknown>): Promise<number> {
+export async function expectNoLeakAtAnyFault(scenario: (faults: FaultInjector) => Promise<unknown>): Promise<number> {
   const leaks: string[] = []
   for (let nth = 1; ; nth++) {
     for (const isLasting of [false, true]) {

@@ -1,6 +1,6 @@
 // For StrataKV's other packages. This is not a public API.
 
-export { type FaultInjector, sweepFaults } from './fault-sweep.ts'
+export { expectNoLeakAtAnyFault, type FaultInjector } from './fault-sweep.ts'
 export { FuzzFindingError, type FuzzReport, type FuzzTarget, fuzz, tryInput } from './fuzz.ts'
 export { type FileCall, fileOperations, InterceptedFileSystem } from './intercepted-file-system.ts'
 export { plainMemoryLocks } from './plain-memory-locks.ts'

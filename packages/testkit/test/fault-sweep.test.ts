@@ -1,13 +1,13 @@
 import { createMemoryDisk } from '@stratakv/memory'
 import { seededRandom } from '@stratakv/testkit'
-import { type FaultInjector, sweepFaults } from '@stratakv/testkit/internal'
+import { expectNoLeakAtAnyFault, type FaultInjector } from '@stratakv/testkit/internal'
 import { expect, it } from 'vitest'
 
 const newDisk = (faults: FaultInjector) => faults.wrap(createMemoryDisk({ random: seededRandom(1) }))
 
 it('fails each call once and from then on, and counts a failed close as closed', async () => {
   const firstFaults: unknown[] = []
-  const callCount = await sweepFaults(async (faults) => {
+  const callCount = await expectNoLeakAtAnyFault(async (faults) => {
     try {
       await (await newDisk(faults).open('/a', 'create')).close()
     } finally {
@@ -19,7 +19,7 @@ it('fails each call once and from then on, and counts a failed close as closed',
 })
 
 it('reports a leak that needs two faults', async () => {
-  const sweep = sweepFaults(async (faults) => {
+  const sweep = expectNoLeakAtAnyFault(async (faults) => {
     const fs = newDisk(faults)
     const lock = await fs.lock('/LOCK')
     await fs.stat('/a').catch(() => fs.stat('/a'))
@@ -29,5 +29,5 @@ it('reports a leak that needs two faults', async () => {
 })
 
 it('rejects a scenario that fails without a fault', async () => {
-  await expect(sweepFaults((faults) => newDisk(faults).open('/a', 'read'))).rejects.toThrow('no fault')
+  await expect(expectNoLeakAtAnyFault((faults) => newDisk(faults).open('/a', 'read'))).rejects.toThrow('no fault')
 })

@@ -6,7 +6,7 @@ import { KiB } from '@stratakv/core'
 import { levelSignals } from '@stratakv/flow-control/level'
 import { ClassicLevel } from 'classic-level'
 import { expect, it, onTestFinished } from 'vitest'
-import { canListOpenFiles, sweepNodeFsFaults } from '../../../../test/node-fs-faults.ts'
+import { canListOpenFiles, expectNoLeakAtAnyNodeFsFault } from '../../../../test/node-fs-faults.ts'
 
 async function createDatabase(): Promise<ClassicLevel<string, Buffer>> {
   const path = await mkdtemp(join(tmpdir(), 'level-signals-'))
@@ -61,5 +61,5 @@ it.runIf(canListOpenFiles)('leaks no file at any fault', async () => {
   await db.open()
   await db.close()
   const read = async (location: string) => levelSignals({ location, status: 'open' })
-  expect(await sweepNodeFsFaults(read, db.location), 'faults injected').toBeGreaterThan(3)
+  expect(await expectNoLeakAtAnyNodeFsFault(read, db.location), 'faults injected').toBeGreaterThan(3)
 })

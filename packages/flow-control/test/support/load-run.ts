@@ -14,7 +14,7 @@ export interface LoadRunOptions {
    * Writes of other leaders' clients that this store applies as a follower, as a multiple of its own. They bypass flow
    * control.
    */
-  readonly followedShare?: number
+  readonly replicatedBytesPerClientByte?: number
 }
 
 export interface LoadSecond {
@@ -36,7 +36,7 @@ const writeBytes = 4096
 
 /** Writes to a tree for a simulated time as the policy allows it. Clients do not catch up on what they could not write. */
 export function runLoad(tree: SimulatedLsmTree, options: LoadRunOptions): LoadRun {
-  const { policy, offeredBytes, onSecond, followedShare = 0 } = options
+  const { policy, offeredBytes, onSecond, replicatedBytesPerClientByte = 0 } = options
   const seconds: LoadSecond[] = []
   const actions: (FlowAction & { second: number })[] = []
   let limit = Number.POSITIVE_INFINITY
@@ -64,7 +64,7 @@ export function runLoad(tree: SimulatedLsmTree, options: LoadRunOptions): LoadRu
         if (isLimited) creditBytes -= writeBytes
         writtenBytes += writeBytes
         chargedBytes += writeBytes
-        followedBytes += writeBytes * followedShare
+        followedBytes += writeBytes * replicatedBytesPerClientByte
       }
       while (followedBytes >= writeBytes && tree.write(writeBytes)) followedBytes -= writeBytes
       if (policy === undefined || ms % observationIntervalMs !== 0) continue

@@ -1,7 +1,7 @@
 import { createMemoryDisk } from '@stratakv/memory'
 import { decodeProfile, encodeProfile } from '@stratakv/profiler/stacks'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
-import { sweepFaults } from '@stratakv/testkit/internal'
+import { expectNoLeakAtAnyFault } from '@stratakv/testkit/internal'
 import { expect, it } from 'vitest'
 import { ProfileBuilder } from '../../src/stacks/profile-builder.ts'
 import { hourMs, mergeOldestHour } from '../../src/store/hourly-merge.ts'
@@ -85,7 +85,7 @@ it.each([{ knd: 'cpu' }, { kind: 'CPU' }, { from: '2020' }])('rejects the query 
 })
 
 it('leaks no file or lock at any fault', async () => {
-  const callCount = await sweepFaults(async (faults) => {
+  const callCount = await expectNoLeakAtAnyFault(async (faults) => {
     const { clock, fileSystem, record } = service()
     await fileSystem.createDirectory('/profiles/process-1')
     const deps = { fileSystem: faults.wrap(fileSystem), clock, onErrorChange() {} }

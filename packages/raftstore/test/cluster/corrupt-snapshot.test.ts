@@ -1,7 +1,7 @@
 import { ReadIndexNotReadyError } from '@stratakv/core'
-import { newMessage } from '@stratakv/raft/internal'
 import { describe, expect, it } from 'vitest'
 import { toPeerMessage } from '../../src/replica/outgoing-message.ts'
+import { raftMessage } from './raft-message.ts'
 import { electionMs, learner, Scenario, text } from './scenario.ts'
 
 type Corruption = 'corrupt' | 'truncated' | 'missing'
@@ -101,7 +101,11 @@ describe('a snapshot file that is corrupted on disk', () => {
       scenario
         .on(3)
         .store.receive(
-          toPeerMessage(newMessage('vote', 103, 102, term + 1, { index, logTerm: term }), scenario.replica(2)!, meta),
+          toPeerMessage(
+            raftMessage({ type: 'vote', from: 102, to: 103, term: term + 1, index, logTerm: term }),
+            scenario.replica(2)!,
+            meta,
+          ),
         )
       await scenario.run(20)
       expect(scenario.replica(3)!.hardState.vote).toBe(vote)

@@ -49,7 +49,7 @@ const on = (storeId: StoreId) => cluster.store(storeId)!
 const replicaOn = (storeId: StoreId, regionId = 1) => on(storeId).store.replicas.get(regionId)!
 const leaderCount = (storeId: StoreId) => regionIds.filter((id) => replicaOn(storeId, id).hasAppliedCurrentTerm).length
 /** The number of regions that store 2 or 3 leads. */
-const movedCount = () => leaderCount(2) + leaderCount(3)
+const leadersOutsideStore1 = () => leaderCount(2) + leaderCount(3)
 const terms = () => regionIds.map((id) => replicaOn(2, id).term)
 
 /** Lets time pass while a client keeps writing to region 1 on store 1. */
@@ -72,7 +72,7 @@ describe('the regions of a store get new leaders', () => {
     await start({ regionCount: 40 })
     isolate(1)
     await run(failureTimeoutMs + slackMs)
-    expect(movedCount()).toBe(regionIds.length)
+    expect(leadersOutsideStore1()).toBe(regionIds.length)
     expect(Math.min(leaderCount(2), leaderCount(3)), 'the smaller share').toBeGreaterThanOrEqual(15)
   })
 
@@ -81,22 +81,23 @@ describe('the regions of a store get new leaders', () => {
     await cluster.crashStore(1)
     for (const { store } of cluster.stores) store.reportUnreachable(1)
     await run(failureTimeoutMs / 2 + slackMs)
-    expect(movedCount()).toBe(regionIds.length)
+    expect(leadersOutsideStore1()).toBe(regionIds.length)
   })
 
   it('if it restarts before it is suspected', async () => {
     await start()
     await cluster.crashStore(1)
     ;(await cluster.startStore(1)).store.broadcastWakeUp()
+    // That is too early for the other stores to suspect it.
     await run(failureTimeoutMs / 4 + slackMs)
-    expect(movedCount()).toBe(regionIds.length)
+    expect(leadersOutsideStore1()).toBe(regionIds.length)
   })
 
   it('if it can send but not receive', async () => {
     await start()
     cluster.network.cut([2, 3], [1])
     await keepWriting(1.25 * failureTimeoutMs + holdMs + slackMs)
-    expect(movedCount()).toBe(regionIds.length)
+    expect(leadersOutsideStore1()).toBe(regionIds.length)
   })
 
   it('if its log disk hangs, even during a handover that waits for that disk', async () => {
@@ -107,7 +108,7 @@ describe('the regions of a store get new leaders', () => {
       .transferLeader(102)
       .catch(() => {})
     await keepWriting(1.25 * failureTimeoutMs + holdMs + slackMs)
-    expect(movedCount()).toBe(regionIds.length)
+    expect(leadersOutsideStore1()).toBe(regionIds.length)
     expect(leaderCount(1)).toBe(0)
   })
 
@@ -126,9 +127,9 @@ describe('the regions of a store get new leaders', () => {
     const { promise: recovered, resolve: recover } = withResolvers()
     engine.write = (...args) => recovered.then(() => write(...args))
     await keepWriting(2.5 * failureTimeoutMs)
-    expect(movedCount()).toBe(0)
+    expect(leadersOutsideStore1()).toBe(0)
     await keepWriting(failureTimeoutMs + holdMs)
-    expect(movedCount()).toBe(regionIds.length)
+    expect(leadersOutsideStore1()).toBe(regionIds.length)
     recover()
   })
 
@@ -152,7 +153,7 @@ describe('the regions of a store get new leaders', () => {
     const before = terms()
     cluster.network.latencyMs = 30
     isolate(1)
-    while (movedCount() < regionIds.length) {
+    while (leadersOutsideStore1() < regionIds.length) {
       for (const regionId of regionIds)
         for (const id of [2, 3])
           if (!replicaOn(id, regionId).isLeader) expect(() => on(id).kv.snapshot({ regionId })).toThrow()
@@ -165,13 +166,13 @@ describe('the regions of a store get new leaders', () => {
     await start({ regionCount: 600 })
     cluster.network.latencyMs = 20
     isolate(1)
-    while (movedCount() === 0) await run(10)
+    while (leadersOutsideStore1() === 0) await run(10)
     const regionId = regionIds.findLast((id) => [2, 3].every((store) => replicaOn(store, id).isHibernating))!
 
     expect(() => on(2).kv.snapshot({ regionId })).toThrow(new NotLeaderError(regionId, undefined))
     await run(300)
     expect(replicaOn(2, regionId).isLeader).toBe(true)
-    expect(movedCount(), 'at least 100 other regions still wait').toBeLessThan(regionIds.length - 100)
+    expect(leadersOutsideStore1(), 'at least 100 other regions still wait').toBeLessThan(regionIds.length - 100)
   })
 })
 
@@ -224,9 +225,9 @@ describe('when all stores restart', () => {
     const startedAt = cluster.clock.now()
     for (const id of [1, 2, 3]) await cluster.startStore(id, { hasLegacyStores })
     await run(startedAt + waitMs - 1 - cluster.clock.now())
-    expect(leaderCount(1) + movedCount()).toBe(0)
+    expect(leaderCount(1) + leadersOutsideStore1()).toBe(0)
     await run(failureTimeoutMs / 4 + slackMs)
-    expect(leaderCount(1) + movedCount()).toBe(regionIds.length)
+    expect(leaderCount(1) + leadersOutsideStore1()).toBe(regionIds.length)
   })
 })
 

@@ -1,6 +1,6 @@
 // @module-tag slow
+
 import { type Peer, RegionNotFoundError, type RegionWithLeader } from '@stratakv/core'
-import { newMessage } from '@stratakv/raft/internal'
 import { describe, expect, it } from 'vitest'
 import { applyStateKey, regionStateKey } from '../../src/keys.ts'
 import { toPeerMessage } from '../../src/replica/outgoing-message.ts'
@@ -12,6 +12,7 @@ import {
   raftStateKey,
 } from '../../src/state-records.ts'
 import { StalePeerChecker } from '../../src/worker/stale-peer-checker.ts'
+import { raftMessage } from './raft-message.ts'
 import { electionMs, learner, Scenario } from './scenario.ts'
 
 /** Log GC would turn the appends that these tests wait for into snapshots. */
@@ -104,7 +105,7 @@ describe('a restart', () => {
     await scenario.restart(3)
     const { term, meta } = scenario.replica(3)!
     const vote = toPeerMessage(
-      newMessage('vote', 103, 102, term + 1, { index: 99, logTerm: term }),
+      raftMessage({ type: 'vote', from: 102, to: 103, term: term + 1, index: 99, logTerm: term }),
       scenario.replica(2)!,
       meta,
     )
@@ -132,7 +133,11 @@ describe('an uninitialized peer that has received a message from a leader', () =
     scenario
       .on(4)
       .store.receive(
-        toPeerMessage(newMessage('vote', 104, 102, term + 1, { index: 99, logTerm: term }), scenario.replica(2)!, meta),
+        toPeerMessage(
+          raftMessage({ type: 'vote', from: 102, to: 104, term: term + 1, index: 99, logTerm: term }),
+          scenario.replica(2)!,
+          meta,
+        ),
       )
     await scenario.run(20)
     expect(scenario.replica(4)!.term).toBe(term)
@@ -166,7 +171,7 @@ describe('the vote of an uninitialized peer', () => {
      * older peer, or arrive during the lease.
      */
     const requestVote = async ({ voter: id, candidate: candidateId }: { voter: number; candidate: number }) => {
-      const vote = newMessage('vote', id, candidateId, term + 1, { index: 99, logTerm: term })
+      const vote = raftMessage({ type: 'vote', from: candidateId, to: id, term: term + 1, index: 99, logTerm: term })
       for (let attempt = 0; attempt < 3; attempt++) {
         scenario
           .on(4)
@@ -267,7 +272,10 @@ describe('a snapshot', () => {
     store.receive = (message) => {
       if (message.message.type !== 'snapshot') return
       receive(message)
-      receive({ ...message, message: newMessage('append', 104, 101, term, { index, logTerm: term, entries }) })
+      receive({
+        ...message,
+        message: raftMessage({ type: 'append', from: 101, to: 104, term, index, logTerm: term, entries }),
+      })
     }
     held.release()
     await scenario.until(() => scenario.leader().node.progress.get(104)!.match === index + 1)
@@ -367,7 +375,7 @@ describe('a split that is applied after messages have created the new peer', () 
       .on(4)
       .store.receive(
         toPeerMessage(
-          newMessage('vote', 204, 202, term + 1, { index: 99, logTerm: term }),
+          raftMessage({ type: 'vote', from: 202, to: 204, term: term + 1, index: 99, logTerm: term }),
           scenario.replica(2, 2)!,
           meta,
         ),
@@ -439,7 +447,9 @@ describe('a removed peer', () => {
     await scenario.remove(learner(104))
     const replica = scenario.replica(4)!
     // The new term is not persisted yet when the peer is destroyed.
-    replica.step(toPeerMessage(newMessage('heartbeat', 104, 101, 99), scenario.leader(), replica.meta))
+    replica.step(
+      toPeerMessage(raftMessage({ type: 'heartbeat', from: 101, to: 104, term: 99 }), scenario.leader(), replica.meta),
+    )
     scenario.on(4).store.removeIfStale(scenario.leader().region)
     await scenario.run()
     replica.reportSnapshot(101, false)
@@ -458,7 +468,11 @@ describe('a removed peer', () => {
     await scenario.remove(learner(103, 3))
     expect(scenario.replica(3)!.meta.role).toBe('voter')
     scenario.on(3).store.receive({
-      ...toPeerMessage(newMessage('heartbeat', 103, 101, 0), scenario.leader(), learner(103, 3)),
+      ...toPeerMessage(
+        raftMessage({ type: 'heartbeat', from: 101, to: 103, term: 0 }),
+        scenario.leader(),
+        learner(103, 3),
+      ),
       isTombstone: true,
     })
     await scenario.run()

@@ -1,9 +1,9 @@
 import type { PeerChange, PlacementDriver, RegionHeartbeat, RegionOperator } from '@stratakv/core'
-import { newMessage } from '@stratakv/raft/internal'
 import { describe, expect, it } from 'vitest'
 import { type CommandBody, PdWorker, type PeerMessage } from '../../src/index.ts'
 import { toPeerMessage } from '../../src/replica/outgoing-message.ts'
 import { encodeCommand } from '../../src/wire/command-codec.ts'
+import { raftMessage } from './raft-message.ts'
 import { electionMs, learner, Scenario, text } from './scenario.ts'
 
 const neverReached = 2 ** 30
@@ -60,7 +60,13 @@ describe('an invalid command', () => {
       const entries = [{ type: 'normal', term: 0, index: 0, data, context: text('') } as const]
       scenario
         .on(1)
-        .store.receive(toPeerMessage(newMessage('propose', 101, 102, 0, { entries }), scenario.replica(2)!, meta))
+        .store.receive(
+          toPeerMessage(
+            raftMessage({ type: 'propose', from: 102, to: 101, term: 0, entries }),
+            scenario.replica(2)!,
+            meta,
+          ),
+        )
     }
     await scenario.run(50)
     expect(node.lastIndex).toBe(lastIndex)
@@ -75,7 +81,13 @@ it('a malformed Raft message is dropped, and the store keeps serving', async () 
   const entries = [{ type: 'normal', term, index: 1000, data: text(''), context: text('') } as const]
   scenario
     .on(1)
-    .store.receive(toPeerMessage(newMessage('append', 101, 102, term + 1, { entries }), scenario.replica(2)!, meta))
+    .store.receive(
+      toPeerMessage(
+        raftMessage({ type: 'append', from: 102, to: 101, term: term + 1, entries }),
+        scenario.replica(2)!,
+        meta,
+      ),
+    )
   await scenario.run(50)
   expect(node.term).toBe(term)
   await scenario.put('a')

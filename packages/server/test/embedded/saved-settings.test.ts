@@ -82,13 +82,26 @@ it('does not save a change with persist: false, even along with a later one', as
 
 it("lets a server change its own settings, and an application's only explicitly", () => {
   const schema = configSchema()
-  /** The settings that a server with this config saves, if any. */
-  const start = (config: DataSettings, saved?: SavedSettings) =>
-    serverSettings(schema, schema.complete({ ...config }), saved)
-  expect(start(values)).toEqual({ savedBy: 'server', values })
-  expect(start({}, { savedBy: 'server', values })).toBeUndefined()
   const shorter = { 'gc.life-time': 60_000 }
-  expect(start(shorter, { savedBy: 'application', values })).toEqual({ savedBy: 'server', values: shorter })
-  expect(start({}, { savedBy: 'application', values: shorter })).toBeUndefined()
-  expect(() => start({}, { savedBy: 'application', values: { 'gc.enable': false } })).toThrow('gc.enable')
+  /** What a server saves at its start; `undefined` if it saves no settings. */
+  const savedAtStart = ({ config, saved }: { config: DataSettings; saved?: SavedSettings }) =>
+    serverSettings(schema, schema.complete({ ...config }), saved)
+
+  expect(savedAtStart({ config: values }), 'a new directory').toEqual({ savedBy: 'server', values })
+  expect(
+    savedAtStart({ config: {}, saved: { savedBy: 'server', values } }),
+    "the defaults replace a server's earlier settings",
+  ).toBeUndefined()
+  expect(
+    savedAtStart({ config: shorter, saved: { savedBy: 'application', values } }),
+    "an explicit value replaces an application's",
+  ).toEqual({ savedBy: 'server', values: shorter })
+  expect(
+    savedAtStart({ config: {}, saved: { savedBy: 'application', values: shorter } }),
+    'the defaults keep more history than the application asked for',
+  ).toBeUndefined()
+  expect(
+    () => savedAtStart({ config: {}, saved: { savedBy: 'application', values: { 'gc.enable': false } } }),
+    'the defaults would delete history that the application keeps',
+  ).toThrow('gc.enable')
 })

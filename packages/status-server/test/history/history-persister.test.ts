@@ -2,7 +2,7 @@ import type { FileSystem } from '@stratakv/core'
 import { type Logger, silentLogger } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { faultyFileSystem, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
-import { sweepFaults } from '@stratakv/testkit/internal'
+import { expectNoLeakAtAnyFault } from '@stratakv/testkit/internal'
 import { beforeEach, expect, it } from 'vitest'
 import { HistoryPersister } from '../../src/history/history-persister.ts'
 import type { MetricHistory } from '../../src/history/metric-history.ts'
@@ -75,7 +75,7 @@ it('a full disk loses only the history, and is logged once', async () => {
 })
 
 it('leaks no file at any fault', async () => {
-  const callCount = await sweepFaults(async (faults) => {
+  const callCount = await expectNoLeakAtAnyFault(async (faults) => {
     const fs = faults.wrap(createMemoryDisk({ random: seededRandom(1) }))
     for (let count = 0; count < 2; count++) await (await begin(fs)).persister.close()
   })
