@@ -83,10 +83,18 @@ export const lastingFaults: Readonly<Record<string, (context: FaultContext) => L
       return { expectedProblems: [['pd-member-down']], end: () => victim.start() }
     },
 
-    'node down'({ victim }) {
+    /** In half of the seeds, somebody starts the node's PD meanwhile, with an empty directory and without `--join`. */
+    'node down'({ victim, random }) {
       victim.store.crash()
       victim.pd!.crash()
-      return { expectedProblems: [['store-down'], ['pd-member-down']], end: () => victim.start() }
+      if (randomBelow(random.fork('stray'), 2) === 0) victim.pd!.startStray()
+      return {
+        expectedProblems: [['store-down'], ['pd-member-down']],
+        end() {
+          victim.pd!.stopStray()
+          victim.start()
+        },
+      }
     },
 
     'node paused'({ victim }) {

@@ -1,5 +1,8 @@
+import { describeClusters, groupByCluster } from '@stratakv/client/internal/pd-http'
+import type { HttpTransport } from '@stratakv/client/pd-http'
 import { physicalMs, type Region } from '@stratakv/core'
 import type { ClusterProblem } from '@stratakv/pd-server'
+import { pdAddressOf } from '../world/pd-machine.ts'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 import type { StoreMachine, StoreProcess } from '../world/simulated-store.ts'
 import type { Operator } from './operator.ts'
@@ -19,10 +22,7 @@ interface Verdict {
   readonly isInDoubt: boolean
 }
 
-/**
- * Computes the properties of a healthy cluster from the stores themselves, and compares PD's report with them. The fourth
- * one, that all addresses belong to one cluster, is checked by `doctor`, which does not run here.
- */
+/** Computes the properties of a healthy cluster from the machines themselves, and compares the health report with them. */
 export class PropertyChecker {
   readonly #cluster: SimulatedCluster
   readonly #operator: Operator
@@ -58,6 +58,26 @@ export class PropertyChecker {
       if (reported !== undefined && now - history.doubtedAt > maxStaleMs) return `a false alarm: ${reported.message}`
     }
     return undefined
+  }
+
+  /** Checks that `doctor` finds several clusters at PD's addresses exactly if there are. Returns a violation. */
+  async checkAddresses(): Promise<string | undefined> {
+    const { pdMachines } = this.#cluster
+    const send: HttpTransport = async ({ address, method, path }) => {
+      const machine = pdMachines.find(({ host }) => pdAddressOf(host) === address)!
+      const response = await (machine.stray ?? machine).http?.({ method, path, query: new URLSearchParams(), body: '' })
+      if (response === undefined) throw new Error('connection refused')
+      return { status: response.status, text: String(response.body) }
+    }
+    const clusters = await groupByCluster(
+      { endpoints: pdMachines.map(({ host }) => pdAddressOf(host)) },
+      minuteMs,
+      send,
+    )
+
+    const hasStray = pdMachines.some(({ stray }) => stray?.current !== undefined)
+    if (hasStray === clusters.length > 1) return undefined
+    return `${hasStray ? 'a stray cluster is not noticed' : 'a false alarm'}: ${describeClusters(clusters)}`
   }
 
   #leaderCounts(): string {

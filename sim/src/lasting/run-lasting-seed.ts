@@ -157,6 +157,7 @@ class LastingRun {
     const others = this.#nodes.filter((node) => node !== victim)
     const context = { cluster, random: this.#random, operator: this.#operator, victim, others }
     const fault = await (name in mistakes ? this.#await(mistakes[name]!(context)) : lastingFaults[name]!(context))
+    if (victim.pd!.stray !== undefined) increment(this.events, 'stray cluster')
     const startedAt = cluster.clock.now()
     const durationMs = minuteMs * (this.#options.minutes ?? pick(this.#random, faultMinutes))
     const endsAt = startedAt + durationMs
@@ -288,6 +289,7 @@ class LastingRun {
         workload.findStall() ??
         (await findExceededBound(cluster)) ??
         (this.#nodes.length > 0 ? this.#properties.check(this.#problems()) : undefined) ??
+        (await this.#properties.checkAddresses()) ??
         (await this.#checkFault?.())
       if (violation !== undefined) throw new Error(violation)
     }

@@ -5,7 +5,7 @@ import {
   type PdConfig,
   PlacementDriverMember,
 } from '@stratakv/pd-server'
-import { memberHttp, memberServices, pdServices } from '@stratakv/pd-server/service'
+import { memberHttp, memberServices, pdHttp, pdServices } from '@stratakv/pd-server/service'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { MachineDisk } from './machine-disk.ts'
 import type { Host } from './network.ts'
@@ -48,6 +48,7 @@ export class PdMachine {
   #startCount = 0
   #wipeCount = 0
   #isDecommissioned = false
+  #stray: PdMachine | undefined
   /** The hosts of the PD members to join on the next start, or `undefined` to start standalone. */
   group: readonly Host[] | undefined
   /** The errors with which the process failed to start or stopped. */
@@ -76,9 +77,26 @@ export class PdMachine {
     return this.#running?.member
   }
 
-  /** The HTTP API of a running member. It does not forward requests, so call the leader's. */
+  /** The HTTP API of the running process. It does not forward requests, so call the leader's. */
   get http(): HttpHandler | undefined {
     return this.#running?.http
+  }
+
+  /** The PD of another cluster that has this machine's address, from `startStray` until `stopStray`. */
+  get stray(): PdMachine | undefined {
+    return this.#stray
+  }
+
+  /** Starts an empty standalone PD at this machine's address, as a start without `--join` does. The member must be down. */
+  startStray(): void {
+    const deps = { ...this.#deps, random: this.#deps.random.fork(`stray ${this.#startCount}`) }
+    this.#stray = new PdMachine(deps, { host: this.host, clock: this.#options.clock })
+    void this.#stray.start()
+  }
+
+  stopStray(): void {
+    this.#stray?.kill()
+    this.#stray = undefined
   }
 
   /** Kills the process and discards its data, so that it restarts with an empty data directory. */
@@ -138,7 +156,7 @@ export class PdMachine {
   async #openStandalone(clock: ProcessClock): Promise<PdProcess> {
     const deps = this.#createDeps(clock)
     const driver = await openPlacementDriver(deps, this.#driverOptions)
-    return { current: () => driver, stopServing: this.#serve(clock, pdServices(driver, deps)) }
+    return { current: () => driver, http: pdHttp(driver), stopServing: this.#serve(clock, pdServices(driver, deps)) }
   }
 
   async #openMember(clock: ProcessClock): Promise<PdProcess> {

@@ -1,5 +1,5 @@
 import { StrataError } from '@stratakv/core'
-import { PdHttpClient, type PdHttpOptions } from './pd-http.ts'
+import { type HttpTransport, PdHttpClient, type PdHttpOptions } from './pd-http.ts'
 
 /** The given endpoints that belong to one cluster. */
 export interface ClusterEndpoints {
@@ -15,11 +15,15 @@ export interface ClusterEndpoints {
 export async function groupByCluster(
   { endpoints, security }: PdHttpOptions,
   timeoutMs: number,
+  send?: HttpTransport,
 ): Promise<ClusterEndpoints[]> {
   const signal = AbortSignal.timeout(timeoutMs)
   const ask = async (endpoint: string) => {
     try {
-      const { text } = await new PdHttpClient({ endpoints: [endpoint], security }).getRaw('/pd/api/v1/members', signal)
+      const { text } = await new PdHttpClient({ endpoints: [endpoint], security }, send).getRaw(
+        '/pd/api/v1/members',
+        signal,
+      )
       // The ID is a JSON number that parsing would round.
       const clusterId = /"cluster_id":\s*([1-9]\d*)/.exec(text)?.[1]
       const memberUrls: readonly string[] = text.match(/"https?:[^"]+"/g) ?? []
