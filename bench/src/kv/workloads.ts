@@ -59,10 +59,11 @@ export async function compareThroughput(
   const { recordCount, valueBytes, callers, roundCount, durationMs, warmUpMs } = comparisonInputs(context)
   const common = { ...workload.options, recordCount, valueBytes, durationMs }
 
-  for (const server of servers) {
-    await driver.drive(server, { ...common, operation: workload.load, callerCount: loadCallerCount, seed })
-    await driver.drive(server, { ...common, callerCount: loadCallerCount, durationMs: warmUpMs, seed: seed - 1 })
-  }
+  const loadOptions = { ...common, callerCount: loadCallerCount }
+  for (const server of servers) await driver.drive(server, { ...loadOptions, operation: workload.load, seed })
+  // The warm-up alternates too, so that no server is idle for longer than the others before it is measured.
+  for (let round = 0; round < warmUpMs / durationMs; round++)
+    for (const server of servers) await driver.drive(server, { ...loadOptions, seed: seed - 1 - round })
 
   const results = callers.map(() => new RoundResults(servers))
   for (let round = 0; round < roundCount; round++) {
