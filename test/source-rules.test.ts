@@ -144,6 +144,12 @@ describe('source rules', () => {
     expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([])
   })
 
+  it('has no npm script that starts a tool without installing its dependencies', () => {
+    const scripts: Record<string, string> = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).scripts
+    const startsToolDirectly = /node tools\/(?!run\.mjs)/
+    expect(Object.values(scripts).filter((script) => startsToolDirectly.test(script))).toEqual([])
+  })
+
   it('has no generically named files', () => {
     expect(sources.filter((path) => /\/(utils?|helpers?|common|misc)\b/.test(path))).toEqual([])
   })
