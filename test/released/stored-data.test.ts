@@ -46,6 +46,23 @@ describe.each(archives)('the data in %s', (archive) => {
     })
   }
 
+  const hasCrashedQueue = !['0.1.0.tar.gz', '0.2.0.tar.gz'].includes(archive)
+  if (hasCrashedQueue) {
+    it('has the dead letter, the delayed job and the interrupted job of a queue', async () => {
+      await using db = await open(extract('queue'))
+      const queue = new Queue(db.subspace(['jobs']))
+      const jobs = []
+      for await (const job of queue.list()) jobs.push(job)
+
+      expect((await queue.deadLetters().next()).value).toMatchObject({
+        payload: 'fails',
+        error: 'TypeError: cannot send\nCaused by: Error: no route',
+      })
+      expect(jobs).toContainEqual(expect.objectContaining({ id: 'chosen', payload: 'later', state: 'delayed' }))
+      expect(jobs).toContainEqual(expect.objectContaining({ payload: 'runs', state: 'waiting', interruptions: 1 }))
+    })
+  }
+
   it.for([1, 2])('recovers as a node with API V%i', { tags: 'rocksdb' }, async (apiVersion) => {
     await using node = await StorageNode.open({ dataDir: extract(`node-v${apiVersion}`) })
     const client = apiVersion === 2 ? await node.keyspace('shop') : node

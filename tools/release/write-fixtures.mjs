@@ -5,6 +5,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { backUpCluster } from '@stratakv/admin'
 import { open } from '@stratakv/kv'
 import { Queue } from '@stratakv/kv/queue'
@@ -47,19 +48,49 @@ async function writeNodeAndCrash(apiVersion) {
   process.kill(process.pid, 'SIGKILL')
 }
 
-if (process.argv[2] !== undefined) await writeNodeAndCrash(Number(process.argv[2]))
+/** Leaves a dead letter, a delayed job with a chosen ID, and the lease of a job that was running. */
+async function writeQueueAndCrash() {
+  // A dead letter stores the stack, whose paths describe this machine.
+  Error.stackTraceLimit = 0
+  const db = await open('queue', { config: { 'storage.engine': 'sqlite' } })
+  const queue = new Queue(db.subspace(['jobs']))
+  await queue.enqueue('later', { id: 'chosen', delayMs: centuryMs })
+  await queue.enqueue('fails')
+  queue.listen(
+    async ({ payload }) => {
+      if (payload === 'runs') process.kill(process.pid, 'SIGKILL')
+      throw new TypeError('cannot send', { cause: new Error('no route') })
+    },
+    { maxAttempts: 1, onError() {} },
+  )
+  while ((await queue.deadLetters().next()).done) await setTimeout(10)
+  await queue.enqueue('runs')
+  await setTimeout(60_000)
+  process.exit(1)
+}
+
+if (process.argv[2] === 'queue') await writeQueueAndCrash()
+else if (process.argv[2] !== undefined) await writeNodeAndCrash(Number(process.argv[2]))
 const archive = join(root, 'test', 'released', 'testdata', `${productVersion}.tar.gz`)
 if (existsSync(archive)) throw new Error(`${archive} exists, and the data of a version must never change`)
 const directory = mkdtempSync(join(tmpdir(), 'stratakv-fixtures-'))
 try {
   process.chdir(directory)
   for (const engine of ['rocksdb', 'sqlite']) await writeDatabase(engine)
-  for (const apiVersion of ['1', '2']) {
-    const { signal } = spawnSync(process.execPath, [import.meta.filename, apiVersion], { stdio: 'inherit' })
-    if (signal !== 'SIGKILL') throw new Error(`cannot write the node with API V${apiVersion}`)
+  for (const apiVersionOrQueue of ['1', '2', 'queue']) {
+    const { signal } = spawnSync(process.execPath, [import.meta.filename, apiVersionOrQueue], { stdio: 'inherit' })
+    if (signal !== 'SIGKILL') throw new Error(`the process for '${apiVersionOrQueue}' did not reach its crash`)
   }
   // RocksDB's info logs describe this machine.
-  execFileSync('tar', ['-czf', archive, '--exclude=LOG', '--exclude=LOG.old.*', '--numeric-owner', '.'])
+  execFileSync('tar', [
+    '-czf',
+    archive,
+    '--exclude=LOG',
+    '--exclude=LOG.old.*',
+    '--exclude=SOCKET',
+    '--numeric-owner',
+    '.',
+  ])
 } finally {
   rmSync(directory, { recursive: true })
 }
