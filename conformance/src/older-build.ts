@@ -1,11 +1,18 @@
 import { execFile, spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { mkdir, readdir, readFile, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 
 const root = join(import.meta.dirname, '..', '..')
 const run = promisify(execFile)
+
+/** The minor version from which a cluster must upgrade without stopping, as the upgrade guide names it. */
+export function previousRelease(): { readonly version: string; readonly commit: string } {
+  const guide = readFileSync(join(root, 'docs', 'guides', 'upgrades.md'), 'utf8')
+  const [, version, commit] = /previous minor version is (\S+), which is commit `(\w+)`/.exec(guide)!
+  return { version: version!, commit: commit! }
+}
 
 /** False in a shallow clone or a source archive. */
 export function hasCommit(commit: string): boolean {

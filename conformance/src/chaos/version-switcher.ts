@@ -3,20 +3,17 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { PdHttpClient } from '@stratakv/client/pd-http'
 import { type Clock, type Random, randomBelow } from '@stratakv/core'
-import { bundleCommit } from '../older-build.ts'
+import { bundleCommit, previousRelease } from '../older-build.ts'
 import { pick } from '../pick.ts'
 import { poll } from '../poll.ts'
 import type { ChaosNode } from './chaos-node.ts'
 import { maxRecoveryMs } from './epoch.ts'
 
-/** The commit of version 0.2.0. */
-const olderCommit = 'd2c0c270'
-
 interface PdStores {
   readonly stores: readonly { readonly store: { readonly address: string; readonly git_hash?: string } }[]
 }
 
-/** Upgrades the machines from 0.2.0 one by one, then rolls them back one by one, and starts over. */
+/** Upgrades the machines from the previous minor version one by one, then rolls them back one by one, and starts over. */
 export class VersionSwitcher {
   readonly #nodes: readonly ChaosNode[]
   readonly #olderCommand: string
@@ -29,11 +26,11 @@ export class VersionSwitcher {
     this.#clock = clock
   }
 
-  /** Builds 0.2.0 from the git history. Call it before the machines start, which then run that version. */
+  /** Builds that version from the git history. Call it before the machines start, which then run it. */
   static async create(nodes: readonly ChaosNode[], directory: string, clock: Clock): Promise<VersionSwitcher> {
     const buildDirectory = join(directory, 'older-version')
     await mkdir(buildDirectory)
-    const olderCommand = await bundleCommit(olderCommit, buildDirectory)
+    const olderCommand = await bundleCommit(previousRelease().commit, buildDirectory)
     for (const { machine } of nodes) machine.process.command = olderCommand
     return new VersionSwitcher(nodes, olderCommand, clock)
   }
@@ -56,7 +53,8 @@ export class VersionSwitcher {
       const { stores } = await pd.get<PdStores>('/stores')
       const own = stores.find(({ store }) => store.address === node.machine.storeAddresses[0])!
       // Version 0.2.0 registers no Git hash.
-      assert.equal(own.store.git_hash !== undefined, isUpgrading)
+      const build = own.store.git_hash ?? 'stratakv-0.2.0'
+      assert.equal(build !== `stratakv-${previousRelease().version}`, isUpgrading)
       return true
     })
   }

@@ -21,6 +21,7 @@ import { RuleManager } from './schedule/rule-manager.ts'
 import { SerialQueue } from './serial-queue.ts'
 import { ServingTime } from './serving-time.ts'
 import { StoreStatus } from './store-status.ts'
+import { testedTidbVersion, watchTidbServers } from './tidb-servers.ts'
 import { openTso, savedClockReading } from './tso-service.ts'
 import { UnsafeRecoveryController } from './unsafe-recovery/recovery-controller.ts'
 
@@ -40,9 +41,17 @@ export interface PdComponentsDeps extends PlacementDriverDeps {
 
 export type PdComponents = Readonly<ReturnType<typeof addScheduling>>
 
-/** Creates the components of a PD from its metadata. @throws PD_METADATA_VALUE, InvalidPdConfigError */
+/** Creates and starts the components of a PD from its metadata. @throws PD_METADATA_VALUE, InvalidPdConfigError */
 export function createPdComponents(deps: PdComponentsDeps, options: PlacementDriverOptions): PdComponents {
-  return addScheduling(addCluster(createServices(deps, options)), options)
+  const pd = addScheduling(addCluster(createServices(deps, options)), options)
+
+  pd.etcd.leases.start()
+  watchTidbServers(pd.etcd, ({ address, version }) => {
+    // If this fails, the registration itself keeps built-in GC away, and the next leader tries again.
+    pd.gc.handOverToTidb().catch(() => {})
+    if (version !== testedTidbVersion) deps.onUntestedTidb?.({ address, version, testedVersion: testedTidbVersion })
+  })
+  return pd
 }
 
 /** What PD serves without any store: settings, IDs, timestamps, etcd and safe points. */

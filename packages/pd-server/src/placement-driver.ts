@@ -66,7 +66,6 @@ import { scatterWithRetries, splitRegionsAt } from './service/region-splits.ts'
 import type { ServingTime } from './serving-time.ts'
 import { allocateSplitIds } from './split-ids.ts'
 import { type StoreHeartbeatStats, type StoreRecord, storeLimit } from './stores.ts'
-import { testedTidbVersion, watchTidbServers } from './tidb-servers.ts'
 import type { UnsafeRecoveryController } from './unsafe-recovery/recovery-controller.ts'
 
 export const defaultRewriteAfterBytes = 256 * 1024
@@ -187,13 +186,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.coordinator = parts.coordinator
     this.keyspaces = parts.keyspaces
     this.keyVisualizer = parts.keyVisualizer
-
-    this.etcd.leases.start()
-    watchTidbServers(this.etcd, ({ address, version }) => {
-      // If this fails, the registration itself keeps built-in GC away, and the next leader tries again.
-      this.gc.handOverToTidb().catch(() => {})
-      if (version !== testedTidbVersion) deps.onUntestedTidb?.({ address, version, testedVersion: testedTidbVersion })
-    })
   }
 
   /** Counts the fully replicated regions. Scans every region. */

@@ -1,16 +1,14 @@
 // @module-tag long
-import { readFileSync } from 'node:fs'
 import { connect } from '@stratakv/client/grpc'
 import { PdHttpClient } from '@stratakv/client/pd-http'
 import { expect, it } from 'vitest'
-import { bundleCommit, hasCommit } from '../../../conformance/src/older-build.ts'
+import { bundleCommit, hasCommit, previousRelease } from '../../../conformance/src/older-build.ts'
 import { bundleCli } from './support/command-bundle.ts'
 import { NodeProcess } from './support/node-process.ts'
 import { freeAddresses, testDirectory } from './support/runbook.ts'
 import { quickConfigFlags, startNode, waitForReplicas, withPd } from './support/test-cluster.ts'
 
-const guide = readFileSync(new URL('../../../docs/guides/upgrades.md', import.meta.url), 'utf8')
-const oldestCommit = /previous minor version is \S+ which is commit `(\w+)`/.exec(guide)![1]!
+const oldestCommit = previousRelease().commit
 const text = (value: Uint8Array | undefined) => (value === undefined ? undefined : new TextDecoder().decode(value))
 
 /** Clients that write until they are stopped, and remember what was acknowledged. No request may fail. */

@@ -45,8 +45,7 @@ export type PeerState = 'available' | 'shutting-down' | 'unreachable'
 
 /** The Raft transport between PD members: batched messages, and chunked snapshots. */
 export class MemberTransport {
-  /** Reported to the other members in every request. */
-  isShuttingDown = false
+  #isShuttingDown = false
   readonly #deps: MemberTransportDeps
   readonly #options: MemberTransportOptions
   readonly #raftClient: MemberRaftClient
@@ -83,6 +82,15 @@ export class MemberTransport {
       },
       options,
     )
+  }
+
+  get isShuttingDown(): boolean {
+    return this.#isShuttingDown
+  }
+
+  /** Tells the other members, in every request from now on, that this one is shutting down. */
+  announceShutdown(): void {
+    this.#isShuttingDown = true
   }
 
   /** The RPC handlers to serve on the member's address. */
@@ -172,7 +180,7 @@ export class MemberTransport {
       from: this.#deps.self,
       to,
       leaseMs: this.#options.leaseMs,
-      isShuttingDown: this.isShuttingDown,
+      isShuttingDown: this.#isShuttingDown,
     }
   }
 

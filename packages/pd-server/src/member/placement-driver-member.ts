@@ -356,7 +356,7 @@ export class PlacementDriverMember {
    * longer waits for members that are shutting down or unreachable. Call it as the first step of a shutdown.
    */
   beginShutdown(): void {
-    this.#transport.isShuttingDown = true
+    this.#transport.announceShutdown()
   }
 
   /**

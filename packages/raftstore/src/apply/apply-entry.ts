@@ -83,9 +83,9 @@ export interface AppliedEntry {
   readonly keysAdded: number
 }
 
-/** The replica that entries are applied to. */
+/** The replica that entries are applied to. Only the apply loop changes its fields. */
 export interface ApplyDelegate {
-  /** The region's state after the last entry that was staged in the write batch. Only the apply loop changes it. */
+  /** The region's state after the last entry that was staged in the write batch. */
   state: RegionState
   /** True once this region has been merged into another. Entries committed after that have no effect. */
   isMerged: boolean
@@ -110,7 +110,7 @@ export interface ApplyContext {
   /** Looks up this store's replica of a merge source. */
   readonly getMergeSource: (regionId: RegionId) => MergeSource | undefined
   /**
-   * Returns whether a split should create this store's replica of the new region. See `ReplicaLifecycle.reserveSplit`.
+   * Returns whether a split should create this store's replica of the new region. See `SplitReservations.reserve`.
    */
   readonly reserveSplit: (created: Region) => boolean
 }

@@ -14,7 +14,7 @@ import { areDistinctIds } from './ids.ts'
 //
 // Stores apply the split at different times, so a message for a new region can create an uninitialized replica first.
 // The split then keeps that replica's term and vote. If the replica has already been destroyed, replaced or initialized
-// by a snapshot, the split leaves it alone: see `ReplicaLifecycle.reserveSplit`.
+// by a snapshot, the split leaves it alone: see `SplitReservations.reserve`.
 
 export function splitError(region: Region, detail: string): RaftstoreError {
   return new RaftstoreError('RAFTSTORE_SPLIT', `region ${region.id}: ${detail}`)

@@ -14,13 +14,14 @@ import type { ReadEntries } from './peer-storage.ts'
 /** What has started an election. `failover` includes the restart of a store, and `timeout` is Raft's own timer. */
 export type ElectionCause = 'failover' | 'timeout' | 'transfer' | 'split'
 
-/** `flow`, `applyQuota` and `health` are the store's `ReplicationFlow`, `ApplyQuota` and `StoreHealth`. */
+/** `flow`, `applyQuota`, `applyLoop` and `health` are the store's `ReplicationFlow`, `ApplyQuota`, `ApplyLoop` and `StoreHealth`. */
 export interface ReplicaDeps {
   readonly leases: LeasePolicy
   readonly detector: Pick<FailureDetector, 'acceptsLeaders'>
   readonly flow: { readonly limits: ReplicationLimits | undefined; readonly defersSnapshots: boolean }
   readonly diskSpace: DiskSpaceGuard
   readonly applyQuota: { readonly maxRegionBytes: number }
+  readonly applyLoop: { resumeFrom(target: ApplyDelegate, state: ApplyDelegate['state']): void }
   readonly health: { isStuck(target: ApplyDelegate): boolean }
   readonly clock: Clock
   readonly random: Random

@@ -64,7 +64,7 @@ export class Replica {
   readonly node: AsyncReadyNode
   readonly voteHold: VoteHold
   /** The apply loop's view of this replica. It holds the region's state after the last staged entry. */
-  readonly applyTarget: ApplyDelegate
+  readonly applyTarget: Readonly<ApplyDelegate>
   readonly peerTracker: PeerTracker
   readonly followers: Followers
   readonly status: StatusReporter
@@ -593,7 +593,7 @@ export class Replica {
     this.#state = { region, progress: { applied: position, truncated: position }, merging: undefined }
     this.#snapshotEpoch = region.epoch
     this.#needsSnapshot = false
-    this.applyTarget.state = this.#state
+    this.#deps.applyLoop.resumeFrom(this.applyTarget, this.#state)
     this.#readyCollector.onSnapshotApplied(position.index)
     this.#proposer.onSnapshotApplied(position)
     this.reads.onApplied(position.index)

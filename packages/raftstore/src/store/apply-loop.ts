@@ -260,6 +260,11 @@ export class ApplyLoop {
     void this.#run()
   }
 
+  /** Continues from the state of a snapshot that has replaced the replica's data. */
+  resumeFrom(target: ApplyDelegate, state: ApplyDelegate['state']): void {
+    target.state = state
+  }
+
   /**
    * Resolves when all entries added before this call, for `target` or else for all replicas, are in the engine, or when
    * the loop has failed. It does not wait for later entries, because under load that could take forever.

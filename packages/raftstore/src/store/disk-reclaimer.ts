@@ -25,7 +25,7 @@ export interface DiskReclaimerDeps {
 
 /**
  * Frees a store's disk space on demand, ahead of the periodic rounds of log GC, purging and compaction. The methods
- * reject with errors of the engines, and do nothing once the store has stopped.
+ * reject with errors of the engines.
  */
 export class DiskReclaimer {
   readonly #deps: DiskReclaimerDeps

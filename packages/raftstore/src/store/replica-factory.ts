@@ -27,7 +27,7 @@ import type { ReplicaTable } from './replica-table.ts'
 
 /** The components of a store that its replicas need. */
 export interface ReplicaFactoryDeps
-  extends Pick<ReplicaDeps, 'applyQuota' | 'health' | 'flow' | 'leases' | 'detector' | 'onElected'> {
+  extends Pick<ReplicaDeps, 'applyQuota' | 'applyLoop' | 'health' | 'flow' | 'leases' | 'detector' | 'onElected'> {
   readonly clock: Clock
   readonly random: Random
   readonly logEngine: RaftLogEngine
@@ -58,12 +58,13 @@ export class ReplicaFactory {
     this.#deps = deps
     this.#options = options
     const { clock, random, diskSpace, applyQuota, health, flow, leases, detector, commitLatencyHistogram } = deps
-    const { replicas, pollQueue, applyScheduler, onElected, onFailed } = deps
+    const { replicas, pollQueue, applyLoop, applyScheduler, onElected, onFailed } = deps
     this.#shared = {
       clock,
       random,
       diskSpace,
       applyQuota,
+      applyLoop,
       health,
       flow,
       leases,
