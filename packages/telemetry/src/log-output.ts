@@ -60,7 +60,7 @@ export class QueuedOutput implements LogOutput {
   constructor(deps: LogOutputDeps, target: LogTarget) {
     this.#deps = deps
     this.#target = target
-    this.#isFile = fstatSync(target.fd).isFile()
+    this.#isFile = isRegularFile(target.fd)
   }
 
   write(line: string): void {
@@ -157,6 +157,16 @@ export class QueuedOutput implements LogOutput {
       if (this.#lines.length === 0) return
       sleepSync(1)
     }
+  }
+}
+
+/** Standard output or error counts as a stream if it cannot be examined, as is the case for a pipe under Wine. */
+function isRegularFile(fd: number): boolean {
+  try {
+    return fstatSync(fd).isFile()
+  } catch (error) {
+    if (fd === 1 || fd === 2) return false
+    throw error
   }
 }
 

@@ -1,10 +1,20 @@
-import { closeSync, openSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync, writeSync } from 'node:fs'
+import fs, {
+  closeSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { withComponent } from '@stratakv/core/internal'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { expiredBackups, LogFileError } from '../src/log-file.ts'
 import { formatLogTime, formatTextLine } from '../src/log-line.ts'
 import { pinoLogger } from '../src/pino-logger.ts'
@@ -28,6 +38,22 @@ describe('pinoLogger', () => {
     await logger.flush()
     closeSync(fd)
     expect(readFileSync(path, 'utf8')).toMatch(/ \[INFO\] \[gc\] \[done\] \[keys=1\]\n$/)
+  })
+
+  it('accepts standard error, but no other descriptor, if fstat fails', () => {
+    const fstat = vi.spyOn(fs, 'fstatSync').mockImplementation(() => {
+      throw new Error('EBADF')
+    })
+    syncBuiltinESMExports()
+    onTestFinished(() => {
+      fstat.mockRestore()
+      syncBuiltinESMExports()
+    })
+    const createOn = (fd: number) => () => pinoLogger({ clock }, { level: 'info', format: 'text', output: { fd } })
+
+    expect(createOn(2)).not.toThrow()
+    expect(fstat).toHaveBeenCalledWith(2)
+    expect(createOn(99)).toThrow('EBADF')
   })
 
   it.each(['json', 'text'] as const)("writes TiKV's line (%s)", async (format) => {
