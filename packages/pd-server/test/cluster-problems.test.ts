@@ -441,6 +441,21 @@ describe('the advice for a store that is down', () => {
     expect(it.problem('store-down').advice.action).toEqual({ kind: 'restart' })
   })
 
+  it('is not its removal before the other stores have failed to reach it', async () => {
+    const it = await cluster(4)
+    it.silent = [3]
+    it.stats[1] = { probes: { 3: true } }
+    await it.pass(10)
+    // No heartbeat tells PD the result of a later probe.
+    await it.sample.clock.advance(15_000)
+    expect(it.problem('store-down').message).toContain('which is down')
+    expect(it.problem('store-down').advice.action).toEqual({ kind: 'restart' })
+
+    it.stats[1] = { probes: { 3: false } }
+    await it.pass(10)
+    expect(it.problem('store-down').advice.action).toMatchObject({ method: 'DELETE', path: '/store/3' })
+  })
+
   it('is neither removal nor unsafe recovery while other stores reach it', async () => {
     const it = await cluster(5)
     it.silent = [2, 3]
@@ -556,6 +571,15 @@ it('keeps reporting blocked GC until a new GC leader has had time for a run', as
   expect(it.types()).toEqual(['gc-blocked'])
   await it.pass(40)
   expect(it.types()).toEqual([])
+})
+
+it('names the store that blocked GC cannot reach, instead of advising to look for locks', async () => {
+  const it = await cluster()
+  it.stats[1] = { gcBlockedMs: 4_000_000, probes: { 2: false, 3: true } }
+  await it.pass(10)
+
+  expect(it.problem('gc-blocked').message).toMatch(/runs on store 1 .*cannot reach store 2 /)
+  expect(it.problem('gc-blocked').advice.command).toBeUndefined()
 })
 
 it('advises to delete a service safe point with a request that works for any name', async () => {

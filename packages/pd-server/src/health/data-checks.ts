@@ -11,7 +11,7 @@ import {
 import { physicalMs, type Timestamp } from '@stratakv/core'
 import { encodeText } from '../persisted-values.ts'
 import { tidbServers } from '../tidb-servers.ts'
-import { type ClusterSurvey, formatSeconds } from './cluster-survey.ts'
+import { type ClusterSurvey, formatSeconds, idsOf } from './cluster-survey.ts'
 import type { Diagnosis } from './problem.ts'
 
 /** Finds malformed records, stuck locks, blocked GC, and backups, restores and deletions that have not finished. */
@@ -65,6 +65,13 @@ function blockedGc(survey: ClusterSurvey): Diagnosis[] {
       const advice =
         'Make that client take new snapshots. GC goes on once the old one has been unused for gc.snapshot-idle-timeout, or has reached gc.snapshot-max-age. Lower either to go on sooner.'
       return [{ type: 'gc-blocked', storeIds, message, advice }]
+    }
+    const probes = survey.pd.storeRecord(block.storeId)?.stats?.probes
+    const unreachable = idsOf(survey.up).filter((id) => probes?.[id] === false)
+    if (unreachable.length > 0) {
+      const message = `${blockedBy} the network: it runs on ${survey.describe(storeIds)}, which cannot reach ${survey.describe(unreachable)}.`
+      const advice = 'Check the network and firewalls between them.'
+      return [{ type: 'gc-blocked', storeIds: [...storeIds, ...unreachable], message, advice }]
     }
     const message = `${blockedBy} a long transaction, a reader, a failure or gc.enable = false, which the log of store ${block.storeId} names, or by a long gc.run-interval.`
     const advice = 'List the oldest locks, and end their transactions.'

@@ -181,7 +181,10 @@ function downStore(survey: ClusterSurvey, { meta, stats, lastHeartbeatServingMs 
     const action = { kind: 'pd-request', method: 'DELETE', path: `/store/${id}?force=true` } as const
     return { ...damaged, advice: `${cause} Check its disk, ${replacement}.`, action }
   }
-  if (meta.state !== 'up' || !hasQuorums) return { ...problem, message, advice: restart, action: { kind: 'restart' } }
+  // A store is not removed while the latest probe from another has reached it, because it may only be cut off from PD.
+  const wasReached = !stats?.hasFailed && survey.reporting(({ probes }) => probes?.[id] === true).length > 0
+  if (meta.state !== 'up' || !hasQuorums || wasReached)
+    return { ...problem, message, advice: restart, action: { kind: 'restart' } }
   if (pd.removalObstacle(id) !== undefined || survey.countImmovable(id) > 0) {
     const advice = `${restart} If it will not return, add a store first: no other can take its replicas. For a new store at the same address, run DELETE /pd/api/v1/store/${id}?force=true first.`
     return { ...problem, message, advice, action: { kind: 'restart' } }
