@@ -38,14 +38,17 @@ export class PropertyChecker {
     this.#operator = operator
   }
 
-  /** Must be called every few seconds. Returns a violation. */
-  check(problems: readonly ClusterProblem[] | undefined): string | undefined {
+  /**
+   * Must be called every few seconds. Returns a violation.
+   * @param hasBrokenNode leaders need not be balanced meanwhile, because that node may be unable to take any
+   */
+  check(problems: readonly ClusterProblem[] | undefined, hasBrokenNode: boolean): string | undefined {
     const now = this.#cluster.clock.now()
     const { pd } = this.#cluster
     if (this.#leader?.pd !== pd) this.#leader = { pd, since: now }
     const hasHistory = now - this.#leader.since > newLeaderMs
 
-    for (const [type, { isFalse, isInDoubt }] of Object.entries(this.#verdicts())) {
+    for (const [type, { isFalse, isInDoubt }] of Object.entries(this.#verdicts(hasBrokenNode))) {
       const history = this.#history.get(type) ?? { trueAt: now, doubtedAt: now }
       this.#history.set(type, history)
       if (!isFalse) history.trueAt = now
@@ -84,7 +87,7 @@ export class PropertyChecker {
     return this.#cluster.machines.map(({ running }) => running?.node.store.leaderRegions.length ?? 'down').join(', ')
   }
 
-  #verdicts(): Record<string, Verdict> {
+  #verdicts(hasBrokenNode: boolean): Record<string, Verdict> {
     const running = this.#cluster.machines.flatMap(({ running }) => running ?? [])
     const regions = running.flatMap(({ node }) => node.store.leaderRegions)
     const votersOf = ({ peers }: Region) => peers.filter(({ role }) => role !== 'learner')
@@ -102,7 +105,7 @@ export class PropertyChecker {
       'store-restarting': this.#restarts(),
       // A repair that is needed and stands still also leaves a region fragile, or a store down.
       'repair-stalled': { isFalse: false, isInDoubt: isFragile || isDegraded || isLeaving || isSilent },
-      'balancing-stalled': this.#balance(running),
+      'balancing-stalled': this.#balance(running, hasBrokenNode),
       'gc-blocked': this.#gc(),
     }
   }
@@ -126,7 +129,7 @@ export class PropertyChecker {
    * Counts only pairs of stores that share most regions, because a leader cannot move anywhere else. A store that is being
    * drained is meant to have no leaders.
    */
-  #balance(running: readonly StoreProcess[]): Verdict {
+  #balance(running: readonly StoreProcess[], hasBrokenNode: boolean): Verdict {
     const stores = running.map(({ node: { store } }) => ({ id: store.storeId, led: store.leaderRegions }))
     const excess = (slack: number, minShared: number) =>
       stores.flatMap((high) =>
@@ -140,7 +143,7 @@ export class PropertyChecker {
     const work = Math.max(0, ...excess(12, 5))
     const hasMoved = work < this.#excessLeaders
     this.#excessLeaders = work
-    return { isFalse: work > 0 && !hasMoved, isInDoubt: excess(8, 1).length > 0 }
+    return { isFalse: work > 0 && !hasMoved && !hasBrokenNode, isInDoubt: excess(8, 1).length > 0 }
   }
 
   #gc(): Verdict {

@@ -78,6 +78,8 @@ class LastingRun {
   readonly #properties: PropertyChecker
   readonly #violations: string[] = []
   #nodes: ClusterNode[] = []
+  /** True while a fault lasts that the health report must name. */
+  #hasBrokenNode = false
   /** Runs with each check while a fault lasts. */
   #checkFault: (() => Promise<string | undefined>) | undefined
 
@@ -162,6 +164,7 @@ class LastingRun {
     const durationMs = minuteMs * (this.#options.minutes ?? pick(this.#random, faultMinutes))
     const endsAt = startedAt + durationMs
     let namedAt = startedAt
+    this.#hasBrokenNode = !(name in mistakes) && fault.expectedProblems.length > 0
     this.#checkFault = async () => {
       const problems = this.#problems()
       if (fault.isLatent?.() || (problems !== undefined && isNamed(fault, victim, problems, cluster)))
@@ -196,6 +199,7 @@ class LastingRun {
       store.replaceDisk()
     }
     await (name in mistakes ? this.#await(Promise.resolve(fault.end())) : fault.end())
+    this.#hasBrokenNode = false
     victim.start()
   }
 
@@ -288,7 +292,7 @@ class LastingRun {
         [...this.#violations, ...workload.violations, ...observedViolations(cluster)][0] ??
         workload.findStall() ??
         (await findExceededBound(cluster)) ??
-        (this.#nodes.length > 0 ? this.#properties.check(this.#problems()) : undefined) ??
+        (this.#nodes.length > 0 ? this.#properties.check(this.#problems(), this.#hasBrokenNode) : undefined) ??
         (await this.#properties.checkAddresses()) ??
         (await this.#checkFault?.())
       if (violation !== undefined) throw new Error(violation)
