@@ -316,6 +316,13 @@ describe('work without progress', () => {
     expect(it.problem('balancing-stalled').advice.text).not.toContain('has been removed')
   })
 
+  it('stays reported when the store with the leaders starts to be evicted, but none moves', async () => {
+    const it = await unbalanced(0)
+    await it.request('POST', '/schedulers', { name: 'evict-leader-scheduler', store_id: 1 })
+    await it.pass(60)
+    expect(it.types()).toContain('balancing-stalled')
+  })
+
   it('is not reported while leaders move, however slowly', async () => {
     expect((await unbalanced(1)).types()).toEqual([])
   })

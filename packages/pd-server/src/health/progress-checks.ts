@@ -85,12 +85,18 @@ function countRepairs(survey: ClusterSurvey): number {
     .length
 }
 
-/** Returns a function that tells whether one store has far more load than another, or `undefined` if none has. */
-function compareLoads(stores: readonly StoreView[], loadOf: (store: StoreView) => number, regionLoad: number) {
-  const loads = new Map(stores.map((store) => [store.id, loadOf(store)]))
-  const exceeds = (high: number, low: number) => high > 2 * low + slackRegionCount * regionLoad
-  if (!exceeds(Math.max(...loads.values()), Math.min(...loads.values()))) return undefined
-  return (source: number, target: number) => exceeds(loads.get(source) ?? 0, loads.get(target) ?? Infinity)
+/** Returns a function that tells whether a source has far more load than a target, or `undefined` if none has. */
+function compareLoads(
+  sources: readonly StoreView[],
+  targets: readonly StoreView[],
+  loadOf: (store: StoreView) => number,
+  regionLoad: number,
+) {
+  const loadsOf = (stores: readonly StoreView[]) => new Map(stores.map((store) => [store.id, loadOf(store)]))
+  const [high, low] = [loadsOf(sources), loadsOf(targets)]
+  const exceeds = (source: number, target: number) => source > 2 * target + slackRegionCount * regionLoad
+  if (!exceeds(Math.max(...high.values()), Math.min(...low.values()))) return undefined
+  return (source: number, target: number) => exceeds(high.get(source) ?? 0, low.get(target) ?? Infinity)
 }
 
 function meanRegionSizeMiB({ stores }: ClusterView): number {
@@ -108,8 +114,11 @@ function meanRegionSizeMiB({ stores }: ClusterView): number {
 function countMisplacedLeaders(survey: ClusterSurvey): number {
   const view = survey.pd.coordinator.currentView()
   const isBySize = view.config.leaderSchedulePolicy === 'size'
+  // A store that may take no leaders is still a source. Otherwise the start of a drain would count as progress.
+  const sources = view.stores.filter((store) => survey.isUp(store.id) && store.weights.leader > 0)
   const isOverloaded = compareLoads(
-    view.stores.filter((store) => survey.isUp(store.id) && canBeLeaderTarget(store) && store.weights.leader > 0),
+    sources,
+    sources.filter(canBeLeaderTarget),
     ({ load, weights }) => (isBySize ? load.leaderSizeMiB : load.leaderCount) / weights.leader,
     isBySize ? meanRegionSizeMiB(view) : 1,
   )
@@ -130,7 +139,7 @@ function countMisplacedReplicas(survey: ClusterSurvey): number {
   )
   const scoreOf = (store: StoreView) =>
     regionScore({ ...store, regionSizeMiB: store.load.regionSizeMiB }, view.config) / store.weights.region
-  const isOverloaded = compareLoads(stores, scoreOf, meanRegionSizeMiB(view))
+  const isOverloaded = compareLoads(stores, stores, scoreOf, meanRegionSizeMiB(view))
   if (isOverloaded === undefined) return 0
 
   const targets = stores.filter(
