@@ -66,7 +66,11 @@ const additions = [
   'raft_serverpb.RaftMessage: ours only: 106 optional uint64 spare_bytes_per_second',
   'raft_serverpb.RaftMessage: ours only: 107 optional uint64 window_bytes',
   'raft_serverpb.RaftMessage: ours only: 108 optional bool defers_snapshots',
+  'raft_serverpb.RaftMessage: ours only: 109 optional uint64 lease_ms',
+  'raft_serverpb.RaftMessage: ours only: 110 optional raft_serverpb.StoreLiveness liveness',
+  'raft_serverpb.StoreLiveness: they have no such message',
 ]
+const addedEnums = ['raft_serverpb.StoreLivenessState']
 
 const packageRoot = new URL('..', import.meta.url)
 
@@ -153,7 +157,8 @@ describe('our .proto files compared with the descriptors of kvproto, etcd and gR
   })
 
   it('every enum has exactly their values', () => {
-    for (const [name, values] of Object.entries(ours.enums))
+    expect(Object.keys(ours.enums).filter((name) => !(name in theirs.enums))).toEqual(addedEnums)
+    for (const [name, values] of Object.entries(ours.enums).filter(([name]) => name in theirs.enums))
       expect({ name, values }).toEqual({ name, values: theirs.enums[name] })
   })
 
