@@ -589,6 +589,30 @@ it('names the store that blocked GC cannot reach, instead of advising to look fo
   expect(it.problem('gc-blocked').advice.command).toBeUndefined()
 })
 
+it('advises to wait, and not to look for locks, once the service safe point that blocked GC is gone', async () => {
+  const it = await cluster()
+  const { pd } = it.sample
+  await pd.updateServiceSafePoint('backup', 1n, 86_400)
+  await pd.updateServiceSafePoint('gc_worker', 2n, Number.POSITIVE_INFINITY, 'stratakv-gc')
+  it.stats[1] = { gcBlockedMs: 4_000_000 }
+  await it.pass(10)
+
+  await it.follow('gc-blocked')
+
+  expect(it.problem('gc-blocked').advice.action).toEqual({ kind: 'wait' })
+})
+
+it('advises to look for locks only while the store still reports blocked GC', async () => {
+  const it = await cluster()
+  it.stats[1] = { gcBlockedMs: 4_000_000 }
+  await it.pass(10)
+  expect(it.problem('gc-blocked').advice.action).toEqual({ kind: 'stratakv', args: ['locks'] })
+
+  it.stats = {}
+  await it.pass(10)
+  expect(it.problem('gc-blocked').advice.action).toEqual({ kind: 'wait' })
+})
+
 it('advises to delete a service safe point with a request that works for any name', async () => {
   const it = await cluster()
   const { pd } = it.sample

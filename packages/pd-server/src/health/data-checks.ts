@@ -57,7 +57,8 @@ function blockedGc(survey: ClusterSurvey): Diagnosis[] {
   if (block === undefined) return []
   const storeIds = [block.storeId]
   const [lowest] = survey.pd.gc.serviceSafePoints().toSorted((left, right) => Number(left.safePoint - right.safePoint))
-  const blockedBy = `GC is ${formatSeconds(block.lagMs)} behind gc.life-time, so old versions accumulate. It is blocked by`
+  const behind = `GC is ${formatSeconds(block.lagMs)} behind gc.life-time, so old versions accumulate.`
+  const blockedBy = `${behind} It is blocked by`
   if (lowest === undefined || ['gc_worker', builtInGcServiceId].includes(lowest.serviceId)) {
     const reader = blockingReader(survey, lowest?.safePoint)
     if (reader !== undefined) {
@@ -66,12 +67,18 @@ function blockedGc(survey: ClusterSurvey): Diagnosis[] {
         'Make that client take new snapshots. GC goes on once the old one has been unused for gc.snapshot-idle-timeout, or has reached gc.snapshot-max-age. Lower either to go on sooner.'
       return [{ type: 'gc-blocked', storeIds, message, advice }]
     }
-    const probes = survey.pd.storeRecord(block.storeId)?.stats?.probes
-    const unreachable = idsOf(survey.up).filter((id) => probes?.[id] === false)
+    const stats = survey.pd.storeRecord(block.storeId)?.stats
+    const unreachable = idsOf(survey.up).filter((id) => stats?.probes?.[id] === false)
     if (unreachable.length > 0) {
       const message = `${blockedBy} the network: it runs on ${survey.describe(storeIds)}, which cannot reach ${survey.describe(unreachable)}.`
       const advice = 'Check the network and firewalls between them.'
       return [{ type: 'gc-blocked', storeIds: [...storeIds, ...unreachable], message, advice }]
+    }
+    // A run sets its service safe point once it has passed locks and readers. If that is ahead, they were not the obstacle.
+    if (stats?.gcBlockedMs === undefined || (lowest !== undefined && lowest.safePoint > survey.pd.gc.gcSafePoint)) {
+      const message = `${behind} What blocked it may be gone.`
+      const advice = `Wait for the next run of GC. If that does not help, check gc.enable and the log of store ${block.storeId}.`
+      return [{ type: 'gc-blocked', storeIds, message, advice, action: { kind: 'wait' } }]
     }
     const message = `${blockedBy} a long transaction, a reader, a failure or gc.enable = false, which the log of store ${block.storeId} names, or by a long gc.run-interval.`
     const advice = 'List the oldest locks, and end their transactions.'
