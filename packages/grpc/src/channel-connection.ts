@@ -53,7 +53,8 @@ export interface SessionWaiter {
  * One connection to one address. It connects lazily, sends keepalive pings, and reconnects with exponential backoff.
  *
  * A server limits the concurrent calls of a connection, and Node queues further ones. Streaming calls may never end, so they
- * get only half of that limit, and beyond it use an overflow connection.
+ * get only half of that limit, and beyond it use an overflow connection. That one is also filled only by half, because a Node server
+ * counts a canceled stream until it has processed all received bytes, and resets a stream that replaces it if that exceeds the limit.
  */
 export class ChannelConnection {
   readonly #deps: ConnectionDeps
@@ -104,7 +105,7 @@ export class ChannelConnection {
       return
     }
     const limit = session.remoteSettings.maxConcurrentStreams ?? Number.POSITIVE_INFINITY
-    if (this.#streamCount < (this.#depth === 0 ? Math.floor(limit / 2) : limit)) {
+    if (this.#streamCount < (this.#depth === 0 ? Math.floor(limit / 2) : Math.ceil(limit / 2))) {
       this.#streamCount++
       waiter.holdStream(() => this.#streamCount--)
       waiter.onSession(session)
@@ -112,7 +113,7 @@ export class ChannelConnection {
       this.#overflow ??= new ChannelConnection(this.#deps, this.#options, this.#address, this.#depth + 1)
       this.#overflow.acquire(waiter)
     } else {
-      const message = `too many open streams: ${this.#address} allows ${limit} on each of ${maxOverflowCount} connections`
+      const message = `too many open streams: ${this.#address} allows ${limit} calls on each of ${maxOverflowCount} connections, and streams get half`
       waiter.onConnectError(new RpcStatusError(rpcStatus.resourceExhausted, message, { isUnsent: true }))
     }
   }

@@ -1,4 +1,4 @@
-import { createServer as createHttp2Server } from 'node:http2'
+import { createServer as createHttp2Server, type ServerHttp2Stream } from 'node:http2'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { type MethodKind, RpcStatusError, rpcStatus, streaming, systemClock, systemRandom, unary } from '@stratakv/core'
 import { startRpcServer } from '@stratakv/grpc'
@@ -169,7 +169,7 @@ describe('gRPC channel', () => {
     const methods = [streaming(chat, (stream) => stream.onMessage((request) => stream.write(request)))]
     const server = await startRpcServer(
       { clock, methods, onUnexpectedError: () => {} },
-      { host: '127.0.0.1', port: 0, maxReceiveBytes: 1024, maxConcurrentStreams: 1 },
+      { host: '127.0.0.1', port: 0, maxReceiveBytes: 1024, maxConcurrentStreams: 2 },
     )
     undo.push(() => server.close(0))
     const rpc = channel()
@@ -180,9 +180,10 @@ describe('gRPC channel', () => {
         stream.onMessage(() => resolve(stream))
         stream.onEnd(reject)
       })
-    const streams = await Promise.all(Array.from({ length: 64 }, echo))
+    // The first connection and 64 more have room for one stream each.
+    const streams = await Promise.all(Array.from({ length: 65 }, echo))
     expect(await failureOf(echo())).toMatchObject({ status: rpcStatus.resourceExhausted })
-    streams[0]!.cancel()
+    streams.at(-1)!.cancel()
     await echo()
   })
 
@@ -196,7 +197,7 @@ describe('gRPC channel', () => {
   })
 
   it('distinguishes non-gRPC HTTP responses from stream resets', async () => {
-    const responses: Record<string, (stream: import('node:http2').ServerHttp2Stream) => void> = {
+    const responses: Record<string, (stream: ServerHttp2Stream) => void> = {
       '/test.Raw/Missing': (stream) => stream.respond({ ':status': 404 }, { endStream: true }),
       '/test.Raw/Proxy': (stream) => stream.respond({ ':status': 503 }, { endStream: true }),
       '/test.Raw/Refused': (stream) => stream.close(7),
@@ -211,7 +212,7 @@ describe('gRPC channel', () => {
       },
     }
     const server = createHttp2Server()
-    server.on('stream', (stream, headers) => {
+    server.on('stream', (stream: ServerHttp2Stream, headers) => {
       stream.on('error', () => {})
       responses[String(headers[':path'])]!(stream)
     })
@@ -229,7 +230,7 @@ describe('gRPC channel', () => {
 
   it('reports a stream that ended mid-message to a paused caller', async () => {
     const server = createHttp2Server()
-    server.on('stream', (stream) => {
+    server.on('stream', (stream: ServerHttp2Stream) => {
       stream.respond({ ':status': 200 }, { waitForTrailers: true })
       stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }))
       stream.write(Buffer.from([0, 0, 0, 0, 1, 7]))

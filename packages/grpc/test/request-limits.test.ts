@@ -70,7 +70,7 @@ describe('a request over the limit', () => {
   it('because of its headers is rejected, with 431 over HTTP/1.1, and the server keeps serving', async () => {
     const metadata = { large: 'x'.repeat(256 * 1024) }
     expect(await failureOf(rpc.unary(address, get, new Uint8Array(1), { metadata }))).toBeDefined()
-    const response = await new Promise<string>((resolve, reject) => {
+    const response = await new Promise<string>((resolve) => {
       const socket = connect(server.port, '127.0.0.1', () =>
         socket.write(`GET / HTTP/1.1\r\nhost: x\r\nlarge: ${'x'.repeat(64 * 1024)}\r\n\r\n`),
       )
@@ -79,7 +79,8 @@ describe('a request over the limit', () => {
         text += chunk
       })
       socket.on('close', () => resolve(text))
-      socket.on('error', reject)
+      // A reset follows the response, because the server does not read the rest of the request.
+      socket.on('error', () => {})
     })
     expect(response).toMatch(/^HTTP\/1.1 431 /)
     expect(await (await fetch(`http://${address}/`)).text()).toBe('served')
