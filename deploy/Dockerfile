@@ -4,7 +4,7 @@ WORKDIR /src
 COPY packages/file-io-native/native .
 RUN cargo build --release --locked
 
-FROM node:22-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /src
 COPY . .
 RUN npm ci --ignore-scripts
@@ -12,7 +12,7 @@ COPY --from=native /src/target/release/libstratakv_file_io.so .
 RUN mv libstratakv_file_io.so "packages/file-io-native/stratakv-file-io.linux-$(node -p process.arch)-gnu.node"
 RUN node deploy/install.mjs /opt/stratakv
 
-FROM node:22-bookworm-slim
+FROM node:26-bookworm-slim
 COPY --from=build /opt/stratakv /opt/stratakv
 ENV PATH=/opt/stratakv/bin:$PATH
 # A new named volume takes its owner from this directory.

@@ -33,7 +33,7 @@ const batches = cache.changes({ kind: 'raw' }).batches()[Symbol.asyncIterator]()
 await batches.next()
 await cache.raw.put('user/2', 'also cached')
 await cache.raw.delete('user/1')
-for (let count = 0; count < 2; ) {
+for (let count = 0; count < 2;) {
   const { changes } = (await batches.next()).value
   for (const { key, value } of changes) console.log(`  ${text(key)}: ${value === undefined ? 'deleted' : text(value)}`)
   count += changes.length

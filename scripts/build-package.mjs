@@ -35,7 +35,7 @@ await Promise.all([
     external: (specifier) =>
       specifier.endsWith('.cjs') || !(/^(\.|@oxc-project\/runtime)/.test(specifier) || isAbsolute(specifier)),
     tsconfig: 'tsconfig.build.json',
-    transform: { target: 'node20.19' },
+    transform: { target: 'node26' },
     output: {
       dir: 'dist',
       format: 'esm',

@@ -45,13 +45,9 @@ check_portable() {
   NODE_OPTIONS="--require \"$PWD/test/without-rocksdb.cjs\"" npx vitest run packages/kv/ packages/server/test/embedded &&
     check_chaos --sqlite 1 && check_power --sqlite 1
 }
-# The tests of `kv` on the newest Node. An unexpected warning fails them, because it may be an error in the next version.
-check_newest-node() {
-  command -v micromamba >/dev/null || return 77
-  local node
-  node=$(node tools/runtimes.mjs node26 --print process.execPath) || return
-  STRATA_WARNINGS_FILE=$report/warnings NODE_OPTIONS="--require \"$PWD/test/fail-on-warnings.cjs\"" \
-    "$node" node_modules/vitest/vitest.mjs run packages/kv/ || return
+# The tests of `kv`, which an unexpected warning fails, because it may be an error in the next version of Node.
+check_warnings() {
+  STRATA_WARNINGS_FILE=$report/warnings NODE_OPTIONS="--require \"$PWD/test/fail-on-warnings.cjs\"" npx vitest run packages/kv/ || return
   [ ! -e "$report/warnings" ] || { cat "$report/warnings"; return 1; }
 }
 # The suites of `kv` and of full backups, against the rules of TiKV.
@@ -142,7 +138,7 @@ suite_nightly() { overlap 'chaos upgrade chaos-bugs power clients tidb' 'sim pla
 
 suite_release() {
   run_steps native
-  overlap 'portable newest-node low-risk browser' 'unused workflows docs applications platforms release'
+  overlap 'portable warnings low-risk browser' 'unused workflows docs applications platforms release'
 }
 
 suite_bench() { run_steps benchmarks; }

@@ -31,8 +31,7 @@ describe.each([
   async function run(cwd: string, options: BuildOptions): Promise<string> {
     const outfile = join(cwd, name)
     const common = { bundle: true, platform: 'node', format, outfile, logLevel: 'error' } as const
-    // Unlike the built packages, the sources have syntax that Node 20 lacks.
-    await build({ ...common, conditions: ['stratakv-source'], target: 'node20.19', ...options })
+    await build({ ...common, conditions: ['stratakv-source'], ...options })
     return (await promisify(execFile)(process.execPath, [outfile], { cwd })).stdout
   }
 

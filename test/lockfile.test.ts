@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 
 interface LockedPackage {
-  readonly engines?: unknown
   readonly resolved?: string
   readonly optionalDependencies?: Readonly<Record<string, string>>
 }
@@ -22,12 +21,6 @@ describe('package-lock.json', () => {
     for (const [place, { optionalDependencies = {} }] of Object.entries(lock.packages)) {
       for (const name of Object.keys(optionalDependencies)) expect(names, `${name}, wanted by ${place}`).toContain(name)
     }
-  })
-
-  it('lets npm install the RocksDB binary on Node 20 (if not, run node scripts/fix-lockfile.mjs)', () => {
-    const entries = Object.entries(lock.packages).filter(([place]) => place.includes('@harperfast/rocksdb-js'))
-    expect(entries.length).toBeGreaterThan(1)
-    expect(entries.filter(([, { engines }]) => engines !== undefined)).toEqual([])
   })
 
   it('names no registry', () => {

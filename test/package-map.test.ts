@@ -112,7 +112,7 @@ describe('package map', () => {
       const manifest = manifestOf(name)
       expect(manifest.name).toBe(npmName(name))
       expect(manifest.license).toBe('Apache-2.0')
-      expect(manifest.engines.node).toBe('>=20.19')
+      expect(manifest.engines.node).toBe('>=26')
       expect(existsSync(join(directoryOf(name), 'README.md')), 'README.md').toBe(true)
       expect(readFileSync(join(directoryOf(name), 'LICENSE'), 'utf8')).toBe(readFileSync(join(root, 'LICENSE'), 'utf8'))
       const all = { ...manifest.dependencies, ...manifest.optionalDependencies, ...manifest.peerDependencies }

@@ -25,7 +25,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - id: pages
         if: github.ref == 'refs/heads/main'
         uses: actions/configure-pages@v5

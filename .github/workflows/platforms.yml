@@ -21,21 +21,20 @@ env:
 
 jobs:
   host:
-    name: ${{ matrix.runner }}, Node ${{ matrix.node }}
+    name: ${{ matrix.runner }}
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
         runner: [macos-15, macos-15-intel, macos-26, windows-2025, windows-11-arm, ubuntu-24.04-arm]
-        node: [20, 24]
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
       - run: sh -exc "$CHECKS"
         shell: bash
       # Some tests rely on POSIX signals, permissions and programs.
@@ -55,7 +54,7 @@ jobs:
         with:
           persist-credentials: false
       # Not a job container, because JavaScript actions do not run in Alpine on arm64.
-      - run: docker run --rm --env TURBO_TELEMETRY_DISABLED --volume "$PWD:/src" --workdir /src node:22-alpine sh -exc "$CHECKS"
+      - run: docker run --rm --env TURBO_TELEMETRY_DISABLED --volume "$PWD:/src" --workdir /src node:26-alpine sh -exc "$CHECKS"
 
   image:
     name: Container image

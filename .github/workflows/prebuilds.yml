@@ -36,8 +36,9 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
+      - run: rustup default 1.100
       - run: npm run build:native --workspace packages/file-io-native
       - name: Load the binary
         run: node --eval "assert.ok(require('./' + process.env.BINARY).NativeDisk)"

@@ -50,7 +50,7 @@ export function rotateForRound<T>(servers: readonly T[], round: number): T[] {
 function calibrate(contender: Contender, trialMs: number): number {
   const warmupNs = 30e6
   let count = 64
-  for (let spentNs = 0; ; ) {
+  for (let spentNs = 0; ;) {
     const elapsedNs = timeNs(contender, count)
     spentNs += elapsedNs
     if (elapsedNs < trialMs * 1e6) count *= 2

@@ -65,7 +65,7 @@ export function runTarget(
     }
     let timer = clock.after(hangTimeoutMs, watch)
     worker.once('message', settle)
-    worker.once('error', (error) =>
+    worker.once('error', (error: Error) =>
       settle({ kind: 'finding', input: current(), message: String(error), stack: String(error.stack) }),
     )
   })

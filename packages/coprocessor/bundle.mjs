@@ -17,7 +17,7 @@ export async function bundleWorker() {
     bundle: true,
     platform: 'node',
     format: 'iife',
-    target: 'node20.19',
+    target: 'node26',
     conditions: ['stratakv-source'],
     metafile: true,
     write: false,

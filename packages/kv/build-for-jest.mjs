@@ -23,7 +23,7 @@ await build({
   external: /^(@stratakv\/|abstract-level$)/,
   plugins: [outsideSandbox],
   tsconfig: 'tsconfig.build.json',
-  transform: { target: 'node20.19' },
+  transform: { target: 'node26' },
   output: {
     dir: 'dist/jest',
     format: 'cjs',

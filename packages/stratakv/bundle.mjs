@@ -54,7 +54,7 @@ export async function bundleCli() {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20.19',
+    target: 'node26',
     conditions: ['stratakv-source'],
     external,
     plugins: [builtPages, workerProgram],

@@ -40,7 +40,7 @@ export async function bundleWorker(outfile: string, bug: PlantedBug | undefined)
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20.19',
+    target: 'node26',
     conditions: ['stratakv-source'],
     // These packages contain native code, which cannot be bundled.
     external: ['@datadog/pprof', 'fs-native-extensions'],

@@ -43,7 +43,7 @@ export async function wireNode(config: ConfigInput = {}) {
       await settle(store.gcSafePoint())
       const deps = { ...store, telemetry: noTelemetry(), leaderRegions: () => store.leaderRegions }
       const collector = new GarbageCollector(deps, defaultGcWorkerOptions, signal)
-      for (let next: Uint8Array | undefined = emptyBytes; next !== undefined; )
+      for (let next: Uint8Array | undefined = emptyBytes; next !== undefined;)
         ({ next } = await settle(collectBatch(collector, store, safePoint, { start: next, end: emptyBytes })))
     },
   }

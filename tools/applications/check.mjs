@@ -9,7 +9,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { packPublished, root, run } from '../packages/archives.mjs'
-import { rocksdbBinary } from '../packages/consumer.mjs'
 
 const timeoutMs = 600_000
 const env = { ...process.env, NEXT_TELEMETRY_DISABLED: '1' }
@@ -140,8 +139,8 @@ try {
       name,
     )
   const archives = (await packPublished(into)).filter(isWanted).map(({ path }) => path)
-  const flags = ['--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts', '--include=peer']
-  await exec(installed, ['npm', 'install', ...flags, ...archives, ...rocksdbBinary()])
+  const flags = ['--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts']
+  await exec(installed, ['npm', 'install', ...flags, ...archives])
   for (const name of names) {
     const error = await checks[name]().catch((thrown) => thrown)
     console.log(error ? `FAIL  ${name}\n${error.message}` : `ok    ${name}`)

@@ -2,7 +2,7 @@
 // sources.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { root, run } from './archives.mjs'
@@ -21,7 +21,7 @@ const compilers = {
 
 /** Strict options. `skipLibCheck` is off, so that errors in the declarations of our packages are found too. */
 const strict = {
-  target: 'ES2023',
+  target: 'ES2025',
   strict: true,
   exactOptionalPropertyTypes: true,
   noUncheckedIndexedAccess: true,
@@ -33,15 +33,6 @@ const strict = {
 const resolutions = {
   NodeNext: { module: 'NodeNext', moduleResolution: 'NodeNext' },
   bundler: { module: 'ESNext', moduleResolution: 'bundler' },
-}
-
-/** Below Node 22.18, npm installs RocksDB's binary only if it is named, as `RocksdbUnavailableError` tells users. */
-export function rocksdbBinary() {
-  const [major, minor] = process.versions.node.split('.').map(Number)
-  if (major > 22 || (major === 22 && minor >= 18)) return []
-  const scope = join(root, 'node_modules', '@harperfast')
-  const { version } = JSON.parse(readFileSync(join(scope, 'rocksdb-js', 'package.json'), 'utf8'))
-  return [`@harperfast/${readdirSync(scope).find((name) => name.startsWith('rocksdb-js-'))}@${version}`]
 }
 
 export class Consumer {
@@ -61,9 +52,8 @@ export class Consumer {
     const { devDependencies } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
     const types = `@types/node@${devDependencies['@types/node']}`
     const paths = archives.map(({ path }) => path)
-    // npm installs peer dependencies by default, but the repository's .npmrc switches that off, also for commands that `npm run` starts.
-    const flags = ['--prefer-offline', '--no-audit', '--no-fund', '--include=peer']
-    await this.#run('npm', ['install', ...flags, ...paths, ...others, types, ...rocksdbBinary()])
+    const flags = ['--prefer-offline', '--no-audit', '--no-fund']
+    await this.#run('npm', ['install', ...flags, ...paths, ...others, types])
   }
 
   /**
@@ -165,7 +155,7 @@ export class Consumer {
       testTimeout: timeout,
       expect: { poll: { timeout } },
     }
-    await this.#write('vitest.config.mjs', `export default ${JSON.stringify({ test, oxc: { target: 'node20.19' } })}`)
+    await this.#write('vitest.config.mjs', `export default ${JSON.stringify({ test, oxc: { target: 'node26' } })}`)
     await this.#run(join(root, 'node_modules', '.bin', 'vitest'), ['run'])
   }
 

@@ -40,17 +40,17 @@ function shared(key, create) {
 const program = (name) => shared(name, () => pinned(name))
 const muslNode = async () => [await program('musl'), await program('node-musl')]
 
-function project(name, nodeName, install, extraNames = []) {
+function project(name, install, extraNames = []) {
   const cwd = join(directory, name)
   const names = ['@stratakv/kv', '@stratakv/server', ...extraNames]
   return shared(cwd, async () => {
     const archives = await shared('archives', () => packPublished(directory))
-    return installProject(cwd, { archives, names, node: await program(nodeName), install })
+    return installProject(cwd, { archives, names, node: await program('node'), install })
   })
 }
-const glibcProject = () => project(`glibc${awkwardSuffix}`, 'node22', ['npm', 'install'])
-const muslProject = () => project(`musl${awkwardSuffix}`, 'node22', ['npm', 'install', '--libc=musl'])
-const windowsProject = (suffix) => project(`windows${suffix}`, 'node22', ['npm', 'install', ...forWindows])
+const glibcProject = () => project(`glibc${awkwardSuffix}`, ['npm', 'install'])
+const muslProject = () => project(`musl${awkwardSuffix}`, ['npm', 'install', '--libc=musl'])
+const windowsProject = (suffix) => project(`windows${suffix}`, ['npm', 'install', ...forWindows])
 
 const scenarioArgs = ['scenario.mjs', 'README.md']
 function scenario(cwd, ...nodes) {
@@ -62,10 +62,10 @@ async function underWine(cwd, args) {
   return (await shared('wine', () => startWine(winePrefix)))(args, { cwd, timeoutMs })
 }
 
-async function withManager(name, nodeName) {
+async function withManager(name) {
   const manager = name === 'npm' ? name : await program(name)
-  const cwd = await project(`${name}-${nodeName}${awkwardSuffix}`, nodeName, [manager, 'install'], ['stratakv'])
-  const options = { cwd, env: userEnvironment(await program(nodeName)), timeoutMs }
+  const cwd = await project(`${name}${awkwardSuffix}`, [manager, 'install'], ['stratakv'])
+  const options = { cwd, env: userEnvironment(await program('node')), timeoutMs }
   const isYarn = name.startsWith('yarn')
   await run(manager, [...(isYarn ? ['run'] : ['exec', '--']), 'stratakv', '--version'], options)
   return isYarn ? run(manager, ['node', ...scenarioArgs], options) : run('node', scenarioArgs, options)
@@ -77,12 +77,12 @@ const environments = {
     needs: ['qemu-user'],
     engine: 'rocksdb',
     async check() {
-      const node = await program('node22')
+      const node = await program('node')
       return scenario(await glibcProject(), ['qemu-x86_64', '-cpu', 'qemu64', node], [node])
     },
   },
   'Wine, npm start': {
-    needs: ['wine', 'binutils'],
+    needs: ['wine', 'binutils', 'pip'],
     engine: 'rocksdb',
     async check() {
       const clone = await installClone(join(directory, `clone${awkwardSuffix}`), forWindows)
@@ -90,7 +90,7 @@ const environments = {
     },
   },
   'Wine, ASCII path': {
-    needs: ['wine', 'binutils'],
+    needs: ['wine', 'binutils', 'pip'],
     engine: 'rocksdb',
     async check() {
       const cwd = await windowsProject(' #')
@@ -99,16 +99,15 @@ const environments = {
     },
   },
   'Wine, non-ASCII path': {
-    needs: ['wine', 'binutils'],
+    needs: ['wine', 'binutils', 'pip'],
     engine: 'sqlite',
     reason: /ASCII/,
     check: async () => underWine(await windowsProject(awkwardSuffix), scenarioArgs),
   },
-  'npm, Node 20': { engine: 'sqlite', reason: /npm skips/, check: () => withManager('npm', 'node20') },
-  'pnpm, Node 20': { engine: 'sqlite', check: () => withManager('pnpm', 'node20') },
-  'pnpm, Node 22': { engine: 'rocksdb', check: () => withManager('pnpm', 'node22') },
-  'yarn 1, Node 20': { engine: 'sqlite', check: () => withManager('yarn1', 'node20') },
-  'yarn 4, Node 22': { engine: 'rocksdb', check: () => withManager('yarn4', 'node22') },
+  npm: { engine: 'rocksdb', check: () => withManager('npm') },
+  pnpm: { engine: 'rocksdb', check: () => withManager('pnpm') },
+  'yarn 1': { engine: 'rocksdb', check: () => withManager('yarn1') },
+  'yarn 4': { engine: 'rocksdb', check: () => withManager('yarn4') },
   "GCC 11's libstdc++": {
     engine: 'sqlite',
     reason: /libstdc\+\+ of GCC 12/,
@@ -129,7 +128,7 @@ const environments = {
     engine: 'sqlite',
     reason: /has musl/,
     async check() {
-      const [cwd, musl, glibc] = [await glibcProject(), await muslNode(), await program('node22')]
+      const [cwd, musl, glibc] = [await glibcProject(), await muslNode(), await program('node')]
       await run(musl[0], [musl[1], 'files.mjs', JSON.stringify([...unshare, glibc])], { cwd, timeoutMs })
       await run(glibc, ['files.mjs', JSON.stringify([...unshare, ...musl])], { cwd, timeoutMs })
       return scenario(cwd, musl, [...unshare, glibc])

@@ -1,16 +1,15 @@
 // Turns the pending changesets into versions, ranges and changelogs. CONTRIBUTING.md explains the rules.
 import { execFileSync } from 'node:child_process'
-import { readFile, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import readChangesets from '@changesets/read'
 import { bundledPackages, commandChangeset } from './bundled.mjs'
-import { dependencyFields, isOurs, readPublished, root } from './workspace.mjs'
+import { dependencyFields, readPublished, root } from './workspace.mjs'
 
 const core = '@stratakv/core'
 
 const write = (directory, manifest) =>
   writeFile(join(directory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
-const read = async (directory) => JSON.parse(await readFile(join(directory, 'package.json'), 'utf8'))
 
 /** Applies and removes the changesets of the repository at `tree`. */
 export async function applyChangesets(tree) {
@@ -23,7 +22,8 @@ export async function applyChangesets(tree) {
   for (const [name, text] of Object.entries(implied))
     if (text !== undefined) await writeFile(join(tree, '.changeset', name), text)
 
-  await runChangesets(tree)
+  const command = [join(root, 'tools', 'run.mjs'), 'changeset', 'version']
+  execFileSync(process.execPath, command, { cwd: tree, stdio: 'inherit' })
   await raiseRanges(tree, manifests)
 }
 
@@ -38,34 +38,6 @@ function coreDependentsChangeset(changesets, manifests) {
     .filter(({ dependencies = {} }) => core in dependencies)
     .map(({ name, version }) => `'${name}': ${version.startsWith('0.') ? 'minor' : 'major'}`)
   return `---\n${lines.join('\n')}\n---\n\nRequires the new major version of \`${core}\`.\n`
-}
-
-/**
- * Changesets 2 gives a package a major release whenever a peer has a minor one, which would take `@stratakv/kv` from 0.0.0 to 1.0.0.
- * Version 3 does not, but needs Node 22. So it sees our peers as optional dependencies: it updates their ranges, with a patch release.
- */
-async function runChangesets(tree) {
-  const ownPeersOf = ({ peerDependencies = {} }) => Object.entries(peerDependencies).filter(([name]) => isOurs(name))
-  const dependents = (await readPublished(tree)).filter(({ manifest }) => ownPeersOf(manifest).length > 0)
-  for (const { directory, manifest } of dependents) {
-    const optionalDependencies = { ...manifest.optionalDependencies, ...Object.fromEntries(ownPeersOf(manifest)) }
-    await write(directory, { ...manifest, optionalDependencies, peerDependencies: undefined })
-  }
-  try {
-    execFileSync(process.execPath, [join(root, 'tools', 'run.mjs'), 'changeset', 'version'], {
-      cwd: tree,
-      stdio: 'inherit',
-    })
-  } finally {
-    for (const { directory, manifest } of dependents) {
-      const updated = await read(directory)
-      updated.peerDependencies = updated.optionalDependencies
-      for (const field of dependencyFields)
-        for (const name of Object.keys(manifest[field] ?? {}).filter(isOurs))
-          manifest[field][name] = updated[field][name]
-      await write(directory, { ...manifest, version: updated.version })
-    }
-  }
 }
 
 /**

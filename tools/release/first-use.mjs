@@ -48,49 +48,35 @@ function rootExample() {
  * @returns {Promise<[name: string, check: () => Promise<void>][]>} checks that may run concurrently
  */
 export async function firstUseChecks({ directory, env, published }) {
-  const nodes = { 20: await pinned('node20'), 22: await pinned('node22'), 24: await pinned('node24') }
   const others = {
     Deno: [await pinned('deno'), 'run', '--allow-all'],
     Bun: [await pinned('bun'), 'run', '--no-install'],
   }
-  const emptyProject = (major) => Project.create(directory, env, nodes[major])
-  async function projectWith(major, packages) {
-    const project = await emptyProject(major)
+  const emptyProject = () => Project.create(directory, env)
+  async function projectWith(packages) {
+    const project = await emptyProject()
     await project.install(packages)
     return project
   }
 
-  /** On Node 20, npm skips RocksDB's binary. If `use` needs it, its error must name the package to install. */
-  async function withRocksdb(project, major, use) {
-    try {
-      return await use()
-    } catch (error) {
-      const [, binary] = /run "npm install (\S+)"/.exec(String(error)) ?? []
-      if (major !== '20' || binary === undefined) throw error
-      await project.install([binary])
-      return use()
-    }
-  }
-
-  async function checkPlayground(major) {
-    // npx alone cannot see a binary that is installed in the project.
-    const host = await (major === '20' ? projectWith(major, ['stratakv']) : emptyProject(major))
-    const user = await projectWith(major, ['@stratakv/kv'])
+  async function checkPlayground() {
+    const host = await emptyProject()
+    const user = await projectWith(['@stratakv/kv'])
     assert(!user.has('node_modules/@stratakv/server'), 'installing @stratakv/kv also installs the server')
     const usePlayground = async (pd) => {
       const script = `npx stratakv put city Ulm --pd ${pd}; npx stratakv get city --pd ${pd}; npx stratakv --version`
       const lines = (await host.runScript(script)).trim().split('\n')
       assert.match(lines.at(-2), /Ulm/)
       assert.equal(lines.at(-1), published.get('stratakv').version)
-      for (const [index, runtime] of [['node'], ...(major === '24' ? Object.values(others) : [])].entries())
+      for (const [index, runtime] of [['node'], ...Object.values(others)].entries())
         assert.match(await user.runProgram(counter(`tikv://${pd}`), runtime), new RegExp(`^runs: ${index + 1}$`, 'm'))
     }
-    await withRocksdb(host, major, () => host.withPlayground(usePlayground))
+    await host.withPlayground(usePlayground)
     await assert.rejects(user.runProgram(counter('./data')), /npm install @stratakv\/server/)
   }
 
-  async function checkServer(major) {
-    const project = await projectWith(major, ['@stratakv/server'])
+  async function checkServer() {
+    const project = await projectWith(['@stratakv/server'])
     const program = `
       import assert from 'node:assert/strict'
       import { productVersion, StorageNode } from '@stratakv/server'
@@ -99,28 +85,23 @@ export async function firstUseChecks({ directory, env, published }) {
       await node.close()
     `
     await project.runProgram(program)
-    assert.equal((await project.readJson('data/STRATAKV')).engine, major === '20' ? 'sqlite' : 'rocksdb')
+    assert.equal((await project.readJson('data/STRATAKV')).engine, 'rocksdb')
   }
 
-  /** Installing takes most of the time, and npm's result depends on the version of Node only through `engines`. */
   async function checkReadme({ install, code, language }) {
-    let project
-    for (const major of ['24', '22', '20']) {
-      project = (await project?.moveTo(nodes[major])) ?? (await projectWith(major, install))
-      const runExample = () => (language === 'sh' ? project.runScript(code) : project.runProgram(code))
-      await withRocksdb(project, major, runExample).catch((error) => assert.fail(`on Node ${major}: ${error.message}`))
-    }
+    const project = await projectWith(install)
+    await (language === 'sh' ? project.runScript(code) : project.runProgram(code))
   }
 
   async function checkCompileCache() {
-    const project = await projectWith('24', readmeExample(join(root, 'packages', 'kv', 'README.md')).install)
+    const project = await projectWith(readmeExample(join(root, 'packages', 'kv', 'README.md')).install)
     assert.match(await project.runProgram(compileCache(0o700)), /^cached: true$/m)
     assert.match(await project.runProgram(compileCache(0o777)), /^cached: false$/m)
   }
 
   async function checkFromDisk(runtime) {
     const { install, code } = readmeExample(join(root, 'packages', 'kv', 'README.md'))
-    const project = await projectWith('24', install)
+    const project = await projectWith(install)
     await project.runProgram(code.replace(/\bopen\('[^']*'/, "open('./data'"), runtime)
     assert.equal((await project.readJson('data/STRATAKV')).engine, 'rocksdb')
     for (const [index, each] of [runtime, ['node'], runtime].entries())
@@ -138,16 +119,14 @@ export async function firstUseChecks({ directory, env, published }) {
   }
 
   return [
-    ...Object.keys(nodes).flatMap((major) => [
-      [`Node ${major}: npx stratakv playground, and @stratakv/kv alone as its client`, () => checkPlayground(major)],
-      [`Node ${major}: the server's version, engine and native file I/O`, () => checkServer(major)],
-    ]),
-    ['Node 24: the compile cache, unless others may write to it', checkCompileCache],
-    ['Node 20, 22 and 24: README of the repository', () => checkReadme(rootExample())],
+    ['Node: npx stratakv playground, and @stratakv/kv alone as its client', checkPlayground],
+    ["Node: the server's version, engine and native file I/O", checkServer],
+    ['Node: the compile cache, unless others may write to it', checkCompileCache],
+    ['Node: README of the repository', () => checkReadme(rootExample())],
     ...(await readPublished())
       .filter(({ manifest }) => !manifest.internal)
       .map(({ directory, manifest }) => [
-        `Node 20, 22 and 24: README of ${manifest.name}`,
+        `Node: README of ${manifest.name}`,
         () => checkReadme(readmeExample(join(directory, 'README.md'))),
       ]),
     ...Object.entries(others).map(([name, runtime]) => [

@@ -1,8 +1,7 @@
-// An empty project of a new user, outside the repository, with one version of Node and the npm that comes with it.
+// An empty project of a new user, outside the repository.
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, readFile, rename, symlink, writeFile } from 'node:fs/promises'
-import { delimiter, dirname, join } from 'node:path'
-import semver from 'semver'
+import { mkdir, mkdtemp, readFile, symlink, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { run, start } from './processes.mjs'
 
 /** An example that leaves something open never exits. */
@@ -10,11 +9,8 @@ const timeoutMs = 180_000
 
 export class Project {
   #options
-  #parent
-  #env
 
-  /** @param {string} node the path of Node's executable */
-  static async create(parent, env, node) {
+  static async create(parent, env) {
     const project = new Project()
     const cwd = await mkdtemp(join(parent, 'project-'))
     await writeFile(join(cwd, 'package.json'), '{ "private": true }\n')
@@ -25,23 +21,8 @@ export class Project {
     const npm = { npm_config_cache: cache, npm_config_prefer_offline: 'true' }
     const offline = { DENO_DIR: join(parent, 'deno'), DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' }
 
-    const PATH = dirname(node) + delimiter + env.PATH
-    project.#options = { cwd, env: { ...env, ...offline, ...npm, PATH, TMPDIR: parent } }
-    project.#parent = parent
-    project.#env = env
+    project.#options = { cwd, env: { ...env, ...offline, ...npm, TMPDIR: parent } }
     return project
-  }
-
-  /** Moves the packages to a new project for another Node. Returns `undefined` if the `engines` of one exclude that Node. */
-  async moveTo(node) {
-    const version = (await run(node, ['--version'], {})).trim()
-    const { packages } = await this.readJson('node_modules/.package-lock.json')
-    if (!Object.values(packages).every(({ engines }) => semver.satisfies(version, engines?.node ?? '*')))
-      return undefined
-    const moved = await Project.create(this.#parent, this.#env, node)
-    for (const name of ['node_modules', 'package.json'])
-      await rename(join(this.#options.cwd, name), join(moved.#options.cwd, name))
-    return moved
   }
 
   install(packages) {

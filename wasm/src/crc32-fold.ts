@@ -34,7 +34,7 @@ export function createFoldedCrc32({ memory, view, scratchStart, scratchBytes, cr
 
   return (input, length, seed) => {
     begin(seed)
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const restBytes = length - at
       const chunkBytes = Math.min(restBytes, scratchBytes)
       let source = scratchStart

@@ -1,15 +1,15 @@
 import { crc32 } from 'node:zlib'
 import { AssertionError } from '@stratakv/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createKernels, createReferenceChecksum, KernelMemoryError } from '../src/index.ts'
 
 describe('kernels', () => {
-  it('match the reference implementations for any bytes and seed', () => {
+  it('match the reference implementations for any bytes and seed', async () => {
     const kernels = createKernels()
     const reference = createReferenceChecksum()
     const seed64 = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), fc.nat(0xffffffff), seed64, (data, seed, seedWide) => {
         expect(kernels.crc32(data, seed)).toBe(reference.crc32(data, seed))
         expect(kernels.crc32c(data, seed)).toBe(reference.crc32c(data, seed))
@@ -19,12 +19,12 @@ describe('kernels', () => {
     )
   })
 
-  it("match zlib's CRC-32 on long inputs at any alignment, which they leave unchanged", () => {
+  it("match zlib's CRC-32 on long inputs at any alignment, which they leave unchanged", async () => {
     const kernels = createKernels()
     const data = Buffer.from(Array.from({ length: 70_000 }, (_, at) => Math.imul(at * at, 0x9e3779b1) >>> 24))
     kernels.reserveArena(data.length)
     kernels.view().set(data, kernels.arenaStart)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(64), fc.nat(69_000), fc.nat(0xffffffff), (start, length, seed) => {
         const part = data.subarray(start, start + length)
         const expected = crc32(part, seed)

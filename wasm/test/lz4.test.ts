@@ -1,7 +1,7 @@
 // @module-tag slow
 import { AssertionError, CompressedBlockError, type Compressor, seededRandom } from '@stratakv/core'
 import { maxCompressorRawBytes, toHex } from '@stratakv/core/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { compressSync, uncompressSync } from 'lz4-napi'
 import { describe, expect, it } from 'vitest'
 import { createCompressor, createKernels, createReferenceCompressor, lz4CompressBound } from '../src/index.ts'
@@ -41,8 +41,8 @@ describe.each(implementations)('LZ4 blocks by %s', (_name, create) => {
     expect(toHex(compressor.decompress(fromHex(block), raw.length / 2))).toBe(raw)
   })
 
-  it('are read by lz4_flex, and its blocks are read', () => {
-    fc.assert(
+  it('are read by lz4_flex, and its blocks are read', async () => {
+    await fc.assert(
       fc.property(data, acceleration, (raw, speed) => {
         const sized = Buffer.alloc(4 + compressor.compressBound(raw.length))
         sized.writeUInt32LE(raw.length)
@@ -93,10 +93,10 @@ describe.each(implementations)('LZ4 blocks by %s', (_name, create) => {
 })
 
 describe('LZ4 kernels', () => {
-  it('produce the same blocks as the reference implementation, at every acceleration', () => {
+  it('produce the same blocks as the reference implementation, at every acceleration', async () => {
     const kernel = createCompressor()
     const reference = createReferenceCompressor()
-    fc.assert(
+    await fc.assert(
       fc.property(data, acceleration, (raw, speed) => {
         expect(toHex(kernel.compress(raw, speed))).toBe(toHex(reference.compress(raw, speed)))
       }),
@@ -104,11 +104,11 @@ describe('LZ4 kernels', () => {
     )
   })
 
-  it('report the same error as the reference implementation for corrupt blocks', () => {
+  it('report the same error as the reference implementation for corrupt blocks', async () => {
     const kernel = createCompressor()
     const reference = createReferenceCompressor()
     const change = fc.tuple(fc.nat(4_000), fc.oneof(fc.nat(255), fc.constantFrom(0, 1, 15, 0xf0, 0xff)))
-    fc.assert(
+    await fc.assert(
       fc.property(data, fc.array(change, { maxLength: 4 }), fc.nat(4_000), (raw, changes, cut) => {
         const block = reference.compress(raw)
         for (const [at, value] of changes) block[at % block.length] = value
@@ -120,14 +120,14 @@ describe('LZ4 kernels', () => {
     )
   })
 
-  it('touch nothing outside their target, whatever a block contains', () => {
+  it('touch nothing outside their target, whatever a block contains', async () => {
     const kernels = createKernels()
     kernels.reserveArena(16_384)
     const decompressAt = arenaDecompressor(kernels)
     const source = kernels.arenaStart
     const target = source + 8_192
     const reference = createReferenceCompressor()
-    fc.assert(
+    await fc.assert(
       fc.property(data, fc.nat(4_000), fc.nat(255), fc.nat(2_000), (raw, at, value, rawLength) => {
         const block = reference.compress(raw.subarray(0, 2_000))
         block[at % block.length] = value

@@ -1,6 +1,6 @@
 import { compareBytes, concatBytes, equalBytes } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeBytes, encodeBytes, MemcomparableError } from '../src/index.ts'
 import { encodeBytesInto, encodedLength } from '../src/memcomparable.ts'
@@ -48,8 +48,8 @@ describe('memcomparable bytes', () => {
     expect(() => decodeBytes(fromHex(encoded))).toThrow(expected)
   })
 
-  it('round-trips any key between any neighbours', () => {
-    fc.assert(
+  it('round-trips any key between any neighbours', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 70 }),
         fc.uint8Array({ maxLength: 20 }),
@@ -65,11 +65,11 @@ describe('memcomparable bytes', () => {
     )
   })
 
-  it('keeps the order of keys, also with a timestamp after each', () => {
+  it('keeps the order of keys, also with a timestamp after each', async () => {
     // Few distinct bytes, so that shared prefixes and lengths around a group are common.
     const key = fc.array(fc.constantFrom(0, 1, 0xfe, 0xff), { maxLength: 20 }).map((bytes) => Uint8Array.from(bytes))
     const timestamp = fc.uint8Array({ minLength: 8, maxLength: 8 })
-    fc.assert(
+    await fc.assert(
       fc.property(key, key, timestamp, timestamp, (left, right, leftTimestamp, rightTimestamp) => {
         const expected = Math.sign(compareBytes(left, right))
         expect(Math.sign(compareBytes(encodeBytes(left), encodeBytes(right)))).toBe(expected)
@@ -83,9 +83,9 @@ describe('memcomparable bytes', () => {
     )
   })
 
-  it('decodes only what it would itself encode', () => {
+  it('decodes only what it would itself encode', async () => {
     const byte = fc.oneof(fc.constantFrom(0, 0xf6, 0xf7, 0xf8, 0xfe, 0xff), fc.nat(255))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(byte, { maxLength: 30 }), (bytes) => {
         const encoded = Uint8Array.from(bytes)
         try {

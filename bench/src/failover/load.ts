@@ -51,7 +51,7 @@ export class Load {
     this.#isRunning = true
     void (async () => {
       const stats = this.#stats
-      for (let dueAt = clock.now(); this.#isRunning && this.#stats === stats; ) {
+      for (let dueAt = clock.now(); this.#isRunning && this.#stats === stats;) {
         void this.#write(this.#randomRegion(), dueAt)
         dueAt += 1000 / lightWritesPerSecond
         await sleep(clock, Math.max(0, dueAt - clock.now()))

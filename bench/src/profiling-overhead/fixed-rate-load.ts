@@ -39,7 +39,7 @@ export async function driveAtFixedRate(
     }
     return index % 2 === 0 ? raw.get(`r${key}`) : raw.put(`r${key}`, value)
   }
-  for (let next = 0; next < operationCount; ) {
+  for (let next = 0; next < operationCount;) {
     const dueCount = Math.min(operationCount, Math.ceil(((clock.now() - startedAt) / 1000) * perSecond))
     for (; next < dueCount; next++) {
       const scheduledAt = startedAt + (next / perSecond) * 1000

@@ -90,6 +90,6 @@ function sumOf<T>(values: Iterable<T>, toNumber: (value: T) => number): number {
 process.on('message', async (command: Command) => {
   const response = await handleCommand(command)
   process.send!(response as object)
-  if (command === 'stop') process.disconnect()
+  if (command === 'stop') process.disconnect!()
 })
 process.send!({ pd })

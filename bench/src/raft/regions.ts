@@ -40,7 +40,7 @@ export async function splitRecords(pdAddress: string, layout: RegionLayout): Pro
   })
 
   // A split is incomplete if PD moves the region's leader meanwhile, and is then requested again.
-  for (let at = 0; at < keys.length; ) {
+  for (let at = 0; at < keys.length;) {
     const body = { split_keys: keys.slice(at, at + maxSplitsPerRequest) }
     const response = (await requestPd(pdAddress, 'POST', 'regions/split', body)) as { 'processed-percentage': number }
     if (response['processed-percentage'] === 100) at += maxSplitsPerRequest
@@ -60,7 +60,7 @@ export function areLeadersBalanced(stores: readonly PdStore[], regionCount: numb
 /** Polls PD's list of stores. @throws after five minutes */
 export async function waitForStores(pdAddress: string, isDone: (stores: readonly PdStore[]) => boolean): Promise<void> {
   const clock = systemClock()
-  for (const deadline = clock.now() + maxWaitMs; ; ) {
+  for (const deadline = clock.now() + maxWaitMs; ;) {
     await sleep(clock, pollIntervalMs)
     const stores = await listStores(pdAddress)
     if (isDone(stores)) return

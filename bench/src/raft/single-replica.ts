@@ -91,7 +91,7 @@ async function runWrites(
   const value = Uint8Array.from({ length: valueBytes }, () => randomBelow(random, 256))
   await Promise.all(
     Array.from({ length: callerCount }, async () => {
-      for (let now = performance.now(); now < end; ) {
+      for (let now = performance.now(); now < end;) {
         const key = new TextEncoder().encode(`key ${randomBelow(random, keyCount)}`)
         await kv.write({ regionId: region.id }, [{ type: 'put', cf: 'default', key, value }])
         if (readsBack) await readBack(kv, region, key)

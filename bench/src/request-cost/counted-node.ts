@@ -153,7 +153,7 @@ async function onCommand(message: string): Promise<void> {
     process.send!(counts)
   } else {
     await node.close()
-    process.disconnect()
+    process.disconnect!()
   }
 }
 process.send!({ pd })

@@ -58,8 +58,10 @@ export async function findRegisterAnomalies(
  * before the transaction began.
  */
 export function* findTxnAnomalies(txns: readonly RecordedTxn[], lists: FinalState['lists']): Iterable<string> {
-  const txnGroups = groupBy(txns, ({ reads, appends }) => generationOf([...reads.keys(), ...appends.keys()][0] ?? ''))
-  const listGroups = groupBy(lists, ([key]) => generationOf(key))
+  const txnGroups = Map.groupBy(txns, ({ reads, appends }) =>
+    generationOf([...reads.keys(), ...appends.keys()][0] ?? ''),
+  )
+  const listGroups = Map.groupBy(lists, ([key]) => generationOf(key))
   const clients = new Map(txns.map(({ id, client }) => [id, client]))
   const describe = (id: number) => (clients.get(id) === undefined ? id : `${id} (${clients.get(id)})`)
   for (const generation of new Set([...txnGroups.keys(), ...listGroups.keys()])) {
@@ -104,7 +106,7 @@ export function* findChangeAnomalies(history: ChaosHistory, final: FinalState): 
     .flatMap((batch) => batch.changes.map((change) => ({ ...change, value: change.value.trimEnd() })))
     .filter(({ value, timestamp }) => timestamp <= final.timestamp && !lateWrites.has(value))
   if (changes.length === 0) yield 'no progress: no change was delivered'
-  const delivered = groupBy(changes, ({ key }) => key)
+  const delivered = Map.groupBy(changes, ({ key }) => key)
   const expected = expectedVersions(history, final)
   for (const key of new Set([...expected.keys(), ...delivered.keys()])) {
     const [expectedValues, deliveredChanges] = [expected.get(key) ?? [], delivered.get(key) ?? []]
@@ -176,14 +178,4 @@ function expectedVersions({ registers }: ChaosHistory, final: FinalState): Map<s
     versions.set(key, values)
   }
   return versions
-}
-
-function groupBy<T>(items: Iterable<T>, groupKeyOf: (item: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>()
-  for (const item of items) {
-    const groupKey = groupKeyOf(item)
-    if (!groups.has(groupKey)) groups.set(groupKey, [])
-    groups.get(groupKey)!.push(item)
-  }
-  return groups
 }

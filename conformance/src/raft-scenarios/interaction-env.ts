@@ -125,7 +125,7 @@ export class InteractionEnv {
 
   /** Processes the Ready structs, messages and storage work of the given nodes until nothing is pending. */
   stabilize(ids: readonly NodeId[]): void {
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       isDone = true
       const runPending = (hasWork: (id: NodeId) => boolean, title: string, run: (id: NodeId) => void): void => {
         for (const id of ids) {

@@ -7,7 +7,7 @@ const [dagRequestType, functionCall] = [103, 10_000]
 const reached = new Set<number>()
 
 function visit(root: Expr): void {
-  for (const pending = [root]; pending.length > 0; ) {
+  for (const pending = [root]; pending.length > 0;) {
     const { tp, sig, children } = pending.pop()!
     if (tp === functionCall && !reached.has(sig)) appendFileSync(process.env.REACHED_SIGNATURES!, `${sig}\n`)
     if (tp === functionCall) reached.add(sig)

@@ -14,7 +14,7 @@ it('a link proxy stalls one direction, delivers late and in order, and resets', 
   const source = connect(await proxy.listen(), '127.0.0.1')
   const [target] = (await once(server, 'connection')) as [Socket]
   const received: Buffer[] = []
-  target.on('data', (chunk) => received.push(chunk))
+  target.on('data', (chunk: Buffer) => received.push(chunk))
 
   proxy.setState('stall')
   source.write('a')

@@ -57,7 +57,7 @@ export class FrameClient {
 
   constructor(port: number) {
     this.#socket = connect({ port, host: '127.0.0.1', noDelay: true })
-    this.#socket.on('data', (chunk) => this.#onData(chunk))
+    this.#socket.on('data', (chunk: Buffer) => this.#onData(chunk))
     this.#socket.on('error', () => {})
     this.#socket.on('close', () => {
       this.#isDisconnected = true

@@ -50,7 +50,7 @@ export async function startGrpcGo(): Promise<GrpcGo> {
   const replies = createInterface(child.stdout)[Symbol.asyncIterator]()
   const ask = async (command: string): Promise<string> => {
     child.stdin.write(`${command}\n`)
-    return (await replies.next()).value
+    return (await replies.next()).value!
   }
   return {
     startServer: async (sendsPings) => ({

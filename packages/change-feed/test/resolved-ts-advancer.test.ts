@@ -8,7 +8,7 @@ describe('resolved-ts advancement', () => {
     expect(schedule.nextAt(1)).toBe(1000)
     schedule.expedite()
     const times: number[] = []
-    for (let now = 0; times.length < 9; ) {
+    for (let now = 0; times.length < 9;) {
       now = schedule.nextAt(1)
       times.push(now)
       schedule.onAdvanceStart()

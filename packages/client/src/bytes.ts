@@ -27,18 +27,8 @@ export const bytesInputCheck: Check = (value) => {
 
 const keysCheck = is.arrayOf(bytesInputCheck)
 
-/**
- * Detects a view of a detached buffer, which has length 0. Node 20 has no `ArrayBuffer.detached`, so this relies on the
- * view's methods throwing.
- */
-function isDetached(view: Uint8Array): boolean {
-  try {
-    if (view.length === 0) view.at(0)
-    return false
-  } catch {
-    return true
-  }
-}
+/** A view of a detached buffer has length 0. That is checked first, because reading `buffer` may allocate one. */
+const isDetached = (view: Uint8Array): boolean => view.length === 0 && (view.buffer as ArrayBuffer).detached
 
 /** Size of a slab. Small arrays share a slab, because allocating each one would cost more than copying it. */
 const slabBytes = 16 * 1024

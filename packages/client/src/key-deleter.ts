@@ -87,7 +87,7 @@ async function inBatches(
   { start, end }: KeyRange,
   deleteBatch: (rest: KeyRange) => Promise<readonly Uint8Array[]>,
 ): Promise<void> {
-  for (let from = start; end.length === 0 || compareBytes(from, end) < 0; ) {
+  for (let from = start; end.length === 0 || compareBytes(from, end) < 0;) {
     const last = (await deleteBatch({ start: from, end }))[batchKeyCount - 1]
     if (last === undefined) return
     from = concatBytes(last, Uint8Array.of(0))

@@ -20,13 +20,7 @@ import {
  * - `fail`: the error is not retryable.
  */
 export type RegionAction =
-  | 'retry'
-  | 'follow-leader'
-  | 'next-peer'
-  | 'update-cache'
-  | 'reload-region'
-  | 'reload-store'
-  | 'fail'
+  'retry' | 'follow-leader' | 'next-peer' | 'update-cache' | 'reload-region' | 'reload-store' | 'fail'
 
 export interface RegionErrorPolicy {
   /** client-go's name for the kind of error, for metrics and messages. */

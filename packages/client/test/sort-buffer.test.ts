@@ -1,13 +1,13 @@
 import { compareBytes } from '@stratakv/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { SortBuffer } from '../src/txn/sort-buffer.ts'
 
 const bytes = fc.uint8Array({ maxLength: 9, max: 1 })
 const pair = fc.record({ key: bytes, valueBytes: fc.constantFrom(0, 1, 300, 5000) })
 
-it('sorts like a stable sort, whatever prefix the keys share', () => {
-  fc.assert(
+it('sorts like a stable sort, whatever prefix the keys share', async () => {
+  await fc.assert(
     fc.property(bytes, fc.array(pair, { maxLength: 60, size: 'max' }), (prefix, input) => {
       const pairs = input.map(({ key, valueBytes }, index) => ({
         key: Uint8Array.of(...prefix, ...key),

@@ -1,6 +1,6 @@
 import { keyInRange, noTelemetry } from '@stratakv/core'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { CallAbortedError, createClient, type RawClient } from '../src/index.ts'
 import { WriteOrder, type WriteTarget } from '../src/write-order.ts'
@@ -71,7 +71,7 @@ describe('raw writes to one key', () => {
   })
 })
 
-it('lets a write start exactly when no earlier write to its keys is left', () => {
+it('lets a write start exactly when no earlier write to its keys is left', async () => {
   const key = fc.integer({ min: 1, max: 6 }).map((byte) => Uint8Array.of(byte))
   const target = fc.oneof(
     fc.array(key, { maxLength: 3 }),
@@ -83,7 +83,7 @@ it('lets a write start exactly when no earlier write to its keys is left', () =>
     'start' in each
       ? [1, 2, 3, 4, 5, 6].filter((byte) => keyInRange(Uint8Array.of(byte), each.start, each.end))
       : each.map(([byte]) => byte!)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(target, fc.nat()), { maxLength: 40 }), (steps) => {
       const order = new WriteOrder()
       let turns: ReturnType<WriteOrder['enter']>[] = []

@@ -70,7 +70,7 @@ function runLimited<T>(run: () => T): T {
 
 /** Runs a task within the budget of the event loop. @throws StepTooLargeError */
 export function* limitSteps<T>(steps: Steps<T>): Steps<T> {
-  for (let resume = () => steps.next(); ; ) {
+  for (let resume = () => steps.next(); ;) {
     const result = runLimited(resume)
     if (result.done) return result.value
     try {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Cell, toInt } from '../src/codec/datum.ts'
 import { DatumWriter } from '../src/codec/datum-writer.ts'
@@ -17,11 +17,11 @@ function roundTrip(write: (writer: DatumWriter) => void): Cell {
 }
 
 describe('datums', () => {
-  it('keep every integer', () => {
+  it('keep every integer', async () => {
     const nearLimit = fc
       .integer({ min: -3, max: 3 })
       .chain((step) => fc.constantFrom(52n, 53n).map((bits) => 2n ** bits + BigInt(step)))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.bigInt(0n, 2n ** 64n - 1n), nearLimit), fc.boolean(), (bits, isUnsigned) => {
         const value = toInt(isUnsigned ? bits : BigInt.asIntN(64, -bits))
         expect(roundTrip((writer) => writer.int(value, isUnsigned)).int()).toBe(value)
@@ -29,17 +29,17 @@ describe('datums', () => {
     )
   })
 
-  it('keep every double', () => {
-    fc.assert(
+  it('keep every double', async () => {
+    await fc.assert(
       fc.property(fc.double({ noNaN: true }), (value) => {
         expect(roundTrip((writer) => writer.real(value)).real()).toBe(value)
       }),
     )
   })
 
-  it('keep every decimal, whatever its fraction is padded to', () => {
+  it('keep every decimal, whatever its fraction is padded to', async () => {
     const scale = fc.integer({ min: 0, max: 30 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.bigInt(-(10n ** 65n), 10n ** 65n), scale, scale, (unscaled, scale, minScale) => {
         const decoded = roundTrip((writer) => writer.decimal({ unscaled, scale }, minScale)).decimal()
         expect(compareDecimals(decoded, { unscaled, scale })).toBe(0)

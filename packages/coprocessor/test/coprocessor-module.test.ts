@@ -323,7 +323,7 @@ describe('a long request', () => {
     const after = vi.spyOn(node.clock, 'after')
     const options = { context: node.route.context, version: await node.now(), ranges: [handles(1, 9)] }
     await node.local.scanRanges(options, async (scan) => {
-      for (let pauseCount = 0; pauseCount < 3; ) {
+      for (let pauseCount = 0; pauseCount < 3;) {
         const paused = scan.pause()
         if (paused !== undefined) pauseCount++
         await paused

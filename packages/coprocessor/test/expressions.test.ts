@@ -1,7 +1,7 @@
 // @module-tag slow
 
 import { Executor, Expr, FieldType, SelectResponse } from '@stratakv/proto/tipb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { collationOf } from '../src/expression/collation.ts'
 import { LikePattern } from '../src/expression/like.ts'
@@ -16,10 +16,10 @@ const like = (pattern: string, collation = 46) => new LikePattern(Buffer.from(pa
 const [equal, or, inList] = [140, 3102, 4001]
 
 describe('LIKE', () => {
-  it('matches what the equivalent regular expression matches', () => {
+  it('matches what the equivalent regular expression matches', async () => {
     const textOf = (...units: string[]) => fc.array(fc.constantFrom(...units), { maxLength: 8 })
     const translate = (unit: string) => ({ '%': '.*', _: '.', '\\%': '%', '\\_': '_' })[unit] ?? unit
-    fc.assert(
+    await fc.assert(
       fc.property(
         textOf('a', 'b', 'é', '%', '%', '_', '\\%', '\\_'),
         textOf('a', 'a', 'b', 'é', '😀', '%'),
@@ -114,7 +114,7 @@ describe('executors', () => {
   it('return the first rows of an order, with NULL as the smallest value', async () => {
     const values = fc.array(fc.option(fc.integer({ min: -9, max: 9 })), { maxLength: 40, size: 'max' })
     await fc.assert(
-      fc.asyncProperty(values, fc.nat(20), fc.boolean(), async (list, count, desc) => {
+      fc.property(values, fc.nat(20), fc.boolean(), async (list, count, desc) => {
         const topN = Executor.create({ tp: 4, topN: { orderBy: [{ expr: column(0), desc }], limit: BigInt(count) } })
         const sorted = list.toSorted((a, b) => (desc ? -1 : 1) * ((a ?? -10) - (b ?? -10))).slice(0, count)
         expect(await run({ executors: [topN] }, numbered(list))).toEqual(sorted.map((value) => String(value ?? 'NULL')))

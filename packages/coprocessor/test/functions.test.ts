@@ -1,6 +1,6 @@
 import { systemClock } from '@stratakv/core'
 import { DAGRequest, Executor, Expr, FieldType, InUnionMetadata, SelectResponse } from '@stratakv/proto/tipb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decimalToReal, divideDecimals, formatDecimal, parseDecimal } from '../src/codec/decimal-math.ts'
 import type { EvaluationDeps } from '../src/expression/evaluation.ts'
@@ -346,7 +346,7 @@ it('regular expressions match characters, not bytes', async () => {
   const subjects = fc.string({ unit: fc.constantFrom('a', 'é', '中', '😀'), minLength: 1 })
   const patterns = fc.constantFrom('.', 'é中', '[^a]+', '😀.', 'é|😀', 'x*', '.$')
   await fc.assert(
-    fc.asyncProperty(subjects, patterns, async (subject, pattern) => {
+    fc.property(subjects, patterns, async (subject, pattern) => {
       const args = [text(subject), text(pattern)]
       const match = new RegExp(pattern, 'u').exec(subject)
       expect(await evaluate(call('RegexpSubstrSig', string, ...args))).toBe(match?.[0] ?? 'NULL')
@@ -362,7 +362,7 @@ it('REPLACE finds the same occurrences as replaceAll', async () => {
   const letters = (maxLength: number) =>
     fc.string({ unit: fc.constantFrom('a', 'b'), minLength: 1, maxLength, size: 'max' })
   await fc.assert(
-    fc.asyncProperty(letters(200), letters(7), async (subject, pattern) => {
+    fc.property(letters(200), letters(7), async (subject, pattern) => {
       const replaced = await evaluate(call('Replace', string, text(subject), text(pattern), text('-')))
       expect(replaced).toBe(subject.replaceAll(pattern, '-'))
     }),
@@ -378,8 +378,8 @@ it('a Projection feeds the executors after it', async () => {
 })
 
 describe('numbers', () => {
-  it('keep their value through text and DECIMAL', () => {
-    fc.assert(
+  it('keep their value through text and DECIMAL', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 1e-40, max: 1e60, noNaN: true }), (value) => {
         expect(Number(formatReal(-value))).toBe(-value)
         expect(decimalToReal(parseDecimal(`${value}`).value)).toBe(value)

@@ -27,9 +27,8 @@ function emptyContext(): AsyncContext {
   if (AsyncResource === undefined) return (run) => run()
   const resource = new AsyncResource('StrataKV')
   // A framework may load this module during a request, and Node has no API to leave all contexts. The stores are under
-  // the first name up to Node 22, and then under the second. On other runtimes, that one request stays alive.
+  // this key. On other runtimes, that one request stays alive.
   for (const key of Object.getOwnPropertySymbols(resource))
-    if (key.description === 'kResourceStore' || key.description === 'context_frame')
-      Reflect.set(resource, key, undefined)
+    if (key.description === 'context_frame') Reflect.set(resource, key, undefined)
   return (run) => resource.runInAsyncScope(run)
 }

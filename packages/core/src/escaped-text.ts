@@ -12,7 +12,7 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
  */
 export function toEscapedText(bytes: Uint8Array): string {
   let text = ''
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const byte = bytes[at]!
     // Fast path: most keys are printable ASCII, and each decoder call is expensive.
     if (byte >= 0x20 && byte < 0x7f && byte !== 0x5c) {

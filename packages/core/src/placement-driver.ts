@@ -30,15 +30,7 @@ export interface StoreMeta {
 
 /** A kind of client request, as PD counts it (pdpb.QueryStats). */
 export type QueryKind =
-  | 'get'
-  | 'scan'
-  | 'put'
-  | 'delete'
-  | 'deleteRange'
-  | 'prewrite'
-  | 'acquirePessimisticLock'
-  | 'commit'
-  | 'rollback'
+  'get' | 'scan' | 'put' | 'delete' | 'deleteRange' | 'prewrite' | 'acquirePessimisticLock' | 'commit' | 'rollback'
 
 /** Numbers of client requests by kind. A missing kind counts as 0. */
 export type QueryCounts = { readonly [Kind in QueryKind]?: number }

@@ -1,5 +1,5 @@
 import { compareBytes, concatBytes, emptyBytes, equalBytes, keyInRange } from '@stratakv/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { toHex } from '../src/hex.ts'
 
@@ -8,8 +8,8 @@ const similarBytes = fc.uint8Array({ maxLength: 6, max: 3 })
 const anyBytes = fc.uint8Array({ maxLength: 12 })
 
 describe('compareBytes', () => {
-  it('matches the order of hex strings', () => {
-    fc.assert(
+  it('matches the order of hex strings', async () => {
+    await fc.assert(
       fc.property(fc.oneof(similarBytes, anyBytes), fc.oneof(similarBytes, anyBytes), (left, right) => {
         const [leftText, rightText] = [toHex(left), toHex(right)]
         const expected = leftText < rightText ? -1 : leftText > rightText ? 1 : 0

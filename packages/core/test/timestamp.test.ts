@@ -1,10 +1,10 @@
 import { composeTimestamp, logicalPart, maxTimestamp, physicalMs } from '@stratakv/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { logicalBits, logicalCount } from '../src/timestamp.ts'
 
-it('round-trips the physical and logical parts', () => {
-  fc.assert(
+it('round-trips the physical and logical parts', async () => {
+  await fc.assert(
     fc.property(fc.nat({ max: 2 ** 46 - 1 }), fc.nat({ max: logicalCount - 1 }), (physical, logical) => {
       const timestamp = composeTimestamp(physical, logical)
       expect(physicalMs(timestamp)).toBe(physical)

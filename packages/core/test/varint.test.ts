@@ -1,5 +1,5 @@
 // @module-tag slow
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { putVarint, VarintCursor, varintBytes, varintOverflow, varintTruncated, varintUnsafe } from '../src/varint.ts'
 
@@ -22,8 +22,8 @@ function cursorOver(bytes: readonly number[], end = bytes.length): VarintCursor 
 }
 
 describe('varints', () => {
-  it('are written as by the reference encoder, and read back', () => {
-    fc.assert(
+  it('are written as by the reference encoder, and read back', async () => {
+    await fc.assert(
       fc.property(safe, (value) => {
         const expected = varint(BigInt(value))
         const [offset, untouched, nextValue] = [1, 0xee, 9]

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { fromHex, toHex } from '@stratakv/core/internal'
 import { encodeKey, encodeRecord } from '@stratakv/kv/internal/format'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { formatKey, formatLockedKey, formatValue, parseKey, parseValue, toRecord } from '../src/internal.ts'
 
@@ -34,7 +34,7 @@ describe('a key', () => {
     expect([formatKey(fromHex(hex)), toHex(parseKey(text))]).toEqual([text, hex])
   })
 
-  it('is shown as a tuple if @stratakv/kv wrote it', () => {
+  it('is shown as a tuple if @stratakv/kv wrote it', async () => {
     const part = fc.oneof(
       tricky,
       fc.maxSafeInteger(),
@@ -43,7 +43,7 @@ describe('a key', () => {
       fc.boolean(),
       fc.uint8Array(),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part), (parts) => {
         const key = encodeKey(['table', ...parts])
         expect(formatKey(key)).toMatch(/^\["table"/)
@@ -53,8 +53,8 @@ describe('a key', () => {
     )
   })
 
-  it('is parsed back to the same bytes', () => {
-    fc.assert(
+  it('is parsed back to the same bytes', async () => {
+    await fc.assert(
       fc.property(anyBytes, (key) => toHex(parseKey(formatKey(key))) === toHex(key)),
       options,
     )
@@ -78,8 +78,8 @@ describe('a value', () => {
     expect(shown).toEqual(['{"a":"b\\n\\\\"}', 'a\\\\b\\x0a', '\\x22\\\\q"', '"\\\\\\x00"'])
   })
 
-  it('is parsed back to the same bytes', () => {
-    fc.assert(
+  it('is parsed back to the same bytes', async () => {
+    await fc.assert(
       fc.property(anyBytes, fc.boolean(), (value, keepsLineBreaks) => {
         const text = formatValue(value, keepsLineBreaks)
         return toHex(parseValue(text)) === toHex(value) && (keepsLineBreaks || !invisible.test(text))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { FaultRuleError } from '../src/errors.ts'
 import { callFaults, checkFaultRule, type FaultRule, regionFaults } from '../src/fault-rule.ts'
@@ -76,7 +76,7 @@ describe('a fault rule string', () => {
     }
   })
 
-  it('round-trips', () => {
+  it('round-trips', async () => {
     const odds = {
       probability: fc.integer({ min: 1, max: 1000 }).map((thousandths) => thousandths / 1000),
       after: fc.nat(1000),
@@ -100,7 +100,7 @@ describe('a fault rule string', () => {
         { requiredKeys: ['fault', 'on'] as never[] },
       ),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(rule, (given) => {
         expect(parseFaultRule(formatFaultRule(given as FaultRule))).toEqual(given)
       }),

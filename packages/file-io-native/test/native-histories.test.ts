@@ -1,7 +1,7 @@
 // @module-tag native
 import type { File } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { configurations, describeNative, nativeDisk } from './native-disks.ts'
 
@@ -38,7 +38,7 @@ for (const { name, options } of configurations) {
       const node = createNodeFileSystem()
       let run = 0
       await fc.assert(
-        fc.asyncProperty(fc.array(step, { maxLength: 14 }), async (steps) => {
+        fc.property(fc.array(step, { maxLength: 14 }), async (steps) => {
           const path = `${root}/${run++}`
           const file = await fs.open(path, 'create-new')
           let model: Uint8Array = new Uint8Array(0)

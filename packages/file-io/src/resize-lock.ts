@@ -24,11 +24,11 @@ export class ResizeLock {
 
   async resize<T>(body: () => Promise<T>): Promise<T> {
     while (this.#resizing !== undefined) await this.#resizing
-    const { promise, resolve } = withResolvers()
+    const { promise, resolve } = Promise.withResolvers<void>()
     this.#resizing = promise
     try {
       if (this.#writeCount > 0) {
-        const drained = withResolvers()
+        const drained = Promise.withResolvers<void>()
         this.#onDrained = drained.resolve
         await drained.promise
         this.#onDrained = undefined
@@ -39,13 +39,4 @@ export class ResizeLock {
       resolve()
     }
   }
-}
-
-/** `Promise.withResolvers`, which Node 20 lacks. */
-function withResolvers(): { promise: Promise<void>; resolve: () => void } {
-  let resolve = () => {}
-  const promise = new Promise<void>((settle) => {
-    resolve = settle
-  })
-  return { promise, resolve }
 }

@@ -354,7 +354,7 @@ export class PdClient implements PlacementDriver {
     options?: PdCallOptions,
   ): Promise<readonly RegionWithLeader[]> {
     const found: RegionWithLeader[] = []
-    for (let startKey = start; ; ) {
+    for (let startKey = start; ;) {
       const pageLimit = limit === 0 ? maxScanPageSize : Math.min(maxScanPageSize, limit - found.length)
       const request = { startKey, endKey: end, limit: pageLimit }
       const { regions, regionMetas, leaders } = await this.#call(pdMethods.scanRegions, request, options)

@@ -1,5 +1,5 @@
 /**
- * Lets Node 22 and later cache the compiled code of the modules that this thread loads from now on. `NODE_COMPILE_CACHE`
+ * Lets Node cache the compiled code of the modules that this thread loads from now on. `NODE_COMPILE_CACHE`
  * chooses another directory, and `NODE_DISABLE_COMPILE_CACHE` turns the cache off.
  *
  * Node's default directory is shared by all users, and whoever can write to the cache can run code in this process.
@@ -10,10 +10,8 @@ export function enableCompileCache(): void {
     if (process.versions.deno || process.versions.bun) return
     // Cached code makes V8's coverage imprecise.
     if (process.env.NODE_DISABLE_COMPILE_CACHE || process.env.NODE_V8_COVERAGE) return
-    const { enableCompileCache, getCompileCacheDir } = process.getBuiltinModule(
-      'node:module',
-    ) as unknown as CompileCache
-    if (enableCompileCache === undefined || getCompileCacheDir() !== undefined) return
+    const { enableCompileCache, getCompileCacheDir } = process.getBuiltinModule('node:module')
+    if (getCompileCacheDir() !== undefined) return
     const [fs, os] = [process.getBuiltinModule('node:fs'), process.getBuiltinModule('node:os')]
     // Windows has no user ids, but a temporary directory for each user.
     const userId = process.geteuid?.()
@@ -24,9 +22,4 @@ export function enableCompileCache(): void {
   } catch {
     // Without a writable directory, or the permission to use it, modules only load more slowly.
   }
-}
-
-interface CompileCache {
-  enableCompileCache?(directory: string): unknown
-  getCompileCacheDir(): string | undefined
 }

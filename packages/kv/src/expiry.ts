@@ -128,7 +128,7 @@ export class ExpirySweeper {
   /** If a module rejects a batch, smaller ones find the keys that it protects, so that those do not hold up the others. */
   async #deleteExpired(): Promise<void> {
     const { signal } = this.#closing
-    for (let limit = batchSize, hasMore = true; hasMore; ) {
+    for (let limit = batchSize, hasMore = true; hasMore;) {
       let batch: SweptBatch | undefined
       try {
         await this.#deps.client.txn(

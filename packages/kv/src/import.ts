@@ -11,8 +11,7 @@ import { callShape } from './reader.ts'
 import { encodeRecord, expiryOf, payloadOf } from './record.ts'
 
 type Entries<Value, K extends Key> =
-  | Iterable<Omit<Entry<Value, K>, 'version'>>
-  | AsyncIterable<Omit<Entry<Value, K>, 'version'>>
+  Iterable<Omit<Entry<Value, K>, 'version'>> | AsyncIterable<Omit<Entry<Value, K>, 'version'>>
 
 const entriesPerYield = 1024
 

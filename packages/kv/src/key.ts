@@ -109,7 +109,7 @@ let lastText = ''
 /** The inverse of `packSimple`. It avoids the library's buffers, and encoding each listed key again to verify it. */
 function unpackSimple(bytes: Uint8Array, start: number): Key | undefined {
   const key: KeyPart[] = []
-  for (let at = start; at < bytes.length; ) {
+  for (let at = start; at < bytes.length;) {
     const code = bytes[at++]!
     if (code === 0x02) {
       let length = 0

@@ -227,7 +227,7 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
       return keys[clearBatchSize - 1]
     }
     const deleteAll = async (transact: Transact) => {
-      for (let position: Buffer | undefined = start; position !== undefined; ) {
+      for (let position: Buffer | undefined = start; position !== undefined;) {
         const from: Buffer = position
         position = await retryWhileDiskFull(() => transact((attempt) => deleteBatch(attempt, from)))
       }

@@ -29,7 +29,7 @@ it('Keyv passes its TTL to the database', async () => {
   ])
   expect(await cache.hasMany(['short', 'long', 'past'])).toEqual([true, true, false])
   await advance(2 * hour)
-  expect(await keysOf(db.list())).toEqual([['cache', 'keyv', 'keyv:long']])
+  expect(await keysOf(db.list())).toEqual([['cache', null, 'long']])
 })
 
 it('unstorage reads, lists, expires, watches and clears items', async () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { enableCompileCache } from '../src/compile-cache.ts'
 
-/** Returns the directories that Node is asked to use. Node 20 has no compile cache, so its two functions are replaced. */
+/** Returns the directories that Node is asked to use. Its functions are replaced, because a process cannot turn the cache off again. */
 function setUp() {
   const root = mkdtempSync(join(tmpdir(), 'stratakv-compile-cache-test-'))
   const directories: string[] = []

@@ -1,5 +1,5 @@
 import { DecodeError, decodeKey, decodeRecord, encodeKey, encodeRecord, type Key } from '@stratakv/kv/internal/format'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { pack } from 'fdb-tuple'
 import { expect, it } from 'vitest'
 
@@ -26,10 +26,10 @@ it('sorts keys in the documented order', () => {
   expect(encoded.toSorted()).toEqual(encoded)
 })
 
-it('gives equal numbers the same key, and keeps their order', () => {
+it('gives equal numbers the same key, and keeps their order', async () => {
   expect(encodeKey([-0, 7n])).toEqual(encodeKey([0, 7]))
   const integer = fc.oneof(fc.maxSafeInteger().map(BigInt), fc.bigInt(-(2n ** 72n), 2n ** 72n))
-  fc.assert(
+  await fc.assert(
     fc.property(integer, integer, (left, right) => {
       expect(Buffer.compare(encodeKey([left]), encodeKey([right]))).toBe(Math.sign(Number(left - right)))
       expect(BigInt(decodeKey(encodeKey([left]))[0] as number)).toBe(left)
@@ -37,10 +37,10 @@ it('gives equal numbers the same key, and keeps their order', () => {
   )
 })
 
-it('encodes strings and integers as the library does', () => {
+it('encodes strings and integers as the library does', async () => {
   const power = fc.integer({ min: 0, max: 40 }).chain((bits) => fc.constantFrom(2 ** bits - 1, 2 ** bits))
   const part = fc.oneof(fc.string(), fc.constantFrom('\0', '\x7f', '\x80', 'aé'), fc.integer(), power)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { maxLength: 3 }), (key) => {
       expect(hex(encodeKey(key))).toBe(hex(pack(key)))
       expect(decodeKey(pack(key))).toEqual(key)
@@ -48,7 +48,7 @@ it('encodes strings and integers as the library does', () => {
   )
 })
 
-it('decodes only bytes that it would encode', () => {
+it('decodes only bytes that it would encode', async () => {
   const byte = fc.constantFrom(0, 0, 1, 2, 2, 0x14, 0x15, 0x16, 0x18, 0x61, 0x80, 0xff)
   const roundTrips = (bytes: number[]) => {
     try {
@@ -57,7 +57,7 @@ it('decodes only bytes that it would encode', () => {
       return error instanceof DecodeError
     }
   }
-  fc.assert(fc.property(fc.array(byte, { maxLength: 6 }), roundTrips), { numRuns: 2000 })
+  await fc.assert(fc.property(fc.array(byte, { maxLength: 6 }), roundTrips), { numRuns: 2000 })
   for (const bytes of ['746f646f', '0261', '02c300', '1601', '1500', '05', `30${'00'.repeat(16)}`]) {
     expect(() => decodeKey(fromHex(bytes)), bytes).toThrow(DecodeError)
   }

@@ -9,14 +9,9 @@ import { ownerOf, temporaryDirectory } from './support/opener.ts'
 /** Node remembers a failed import, so one that found no file descriptor would keep the process from ever recovering. */
 const rejectImports =
   "(url, context, next) => { if (url.startsWith('file:')) throw new Error(url); return next(url, context) }"
-/** Node 26 deprecates `register`. */
-const registration =
-  Number.parseInt(process.versions.node, 10) >= 26
-    ? `registerHooks({ load: ${rejectImports} })`
-    : `register(${JSON.stringify(`data:text/javascript,${encodeURIComponent(`export const load = ${rejectImports}`)}`)})`
 const script = `
   const db = await (await import('@stratakv/kv')).open(process.argv[1])
-  process.getBuiltinModule('node:module').${registration}
+  process.getBuiltinModule('node:module').registerHooks({ load: ${rejectImports} })
   process.on('message', async () => process.send(await db.increment(['n']).catch(String)))
   process.send('open')`
 

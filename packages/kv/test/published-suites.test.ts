@@ -8,6 +8,7 @@ import { pathToFileURL } from 'node:url'
 import { open } from '@stratakv/kv'
 import { KeyvStore } from '@stratakv/kv/keyv'
 import { KvLevel } from '@stratakv/kv/level'
+import { Keyv } from 'keyv'
 import * as vitest from 'vitest'
 import { collect } from './open-database.ts'
 
@@ -44,8 +45,8 @@ vitest.describe("KeyvStore passes Keyv's suite", async () => {
 
 // No suite is published for Keyv 6.
 vitest.it('KeyvStore works with Keyv 6', async () => {
-  const { Keyv } = require('keyv-6')
-  const [one, two] = ['one', 'two'].map((namespace) => new Keyv({ store: new KeyvStore(db.subspace([6])), namespace }))
+  const inNamespace = (namespace: string) => new Keyv({ store: new KeyvStore(db.subspace([6])), namespace })
+  const [one, two] = [inNamespace('one'), inNamespace('two')]
   await one.set('a', { n: 1 }, 3_600_000)
   await two.setMany([
     { key: 'a', value: 2 },

@@ -132,7 +132,7 @@ it('clears more keys than the reserve has room for, with SQLite', async (context
         () => true,
         (error) => (error instanceof DiskFullError ? sleep(100, false) : Promise.reject(error)),
       )
-  for (let failureCount = 0; failureCount < 30; ) failureCount = (await write()) ? 0 : failureCount + 1
+  for (let failureCount = 0; failureCount < 30;) failureCount = (await write()) ? 0 : failureCount + 1
   await db.clear(['keys'])
   expect(await db.count()).toBe(0)
   await expect.poll(write).toBe(true)

@@ -1,5 +1,5 @@
 import { equalBytes } from '@stratakv/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { PagedBytes, pageBytes } from '../src/paged-bytes.ts'
 
@@ -22,8 +22,8 @@ const step = fc.oneof(
   fc.record({ type: fc.constant('switch' as const) }),
 )
 
-it('behaves like a plain byte array, and its clones are independent', () => {
-  fc.assert(
+it('behaves like a plain byte array, and its clones are independent', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
       let one: PagesAndModel = { pages: new PagedBytes(), plain: new Uint8Array(0) }
       let other: PagesAndModel = { pages: one.pages.clone(), plain: new Uint8Array(0) }

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { randomBelow } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { seededRng } from './seeded-rng.ts'
 
@@ -21,7 +21,7 @@ describe('file contents after a power failure', () => {
       { weight: 1, arbitrary: fc.record({ type: fc.constant('sync' as const) }) },
     )
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 9 }), fc.integer(), async (steps, seed) => {
+      fc.property(fc.array(step, { maxLength: 9 }), fc.integer(), async (steps, seed) => {
         const disk = createMemoryDisk({ random: seededRng(seed) })
         const file = await createdFile(disk, '/a')
         let durable: Uint8Array = new Uint8Array(0)

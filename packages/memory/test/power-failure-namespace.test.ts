@@ -1,5 +1,5 @@
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { seededRng } from './seeded-rng.ts'
 
@@ -126,7 +126,7 @@ describe('directory entries after a power failure', () => {
       },
     )
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 12 }), fc.integer(), async (steps, seed) => {
+      fc.property(fc.array(step, { maxLength: 12 }), fc.integer(), async (steps, seed) => {
         const disk = createMemoryDisk({ random: seededRng(seed) })
         for (const directory of ['/d', '/e']) await disk.createDirectory(directory)
         await writeDurableFile(disk, '/a', 1)

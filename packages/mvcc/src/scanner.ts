@@ -190,7 +190,7 @@ export class Scanner {
 
   *#readEntries(limit: number, minWindowRows: number): Steps<ScanEntry[]> {
     const entries: ScanEntry[] = []
-    for (let isLast = false; !isLast && entries.length < limit; ) {
+    for (let isLast = false; !isLast && entries.length < limit;) {
       const wantedCount = limit - entries.length
       const batch = yield* this.#read(wantedCount, Math.max(wantedCount, minWindowRows))
       entries.push(...entriesOf(batch))

@@ -16,7 +16,7 @@ it.each([1, 2, 3, 4, 5])('finds the same garbage in packed entries as one by one
   })
   await engine.write(changes, { sync: false })
   const packing = packingReader(engine, () => 1 + below(40))
-  for (let start: Uint8Array | undefined = emptyBytes; start !== undefined; ) {
+  for (let start: Uint8Array | undefined = emptyBytes; start !== undefined;) {
     const scan = { start, end: emptyBytes, safePoint: BigInt(below(22)), maxKeyCount: 1 + below(30) }
     const page = await scanGarbage(engine, scan)
     expect(await scanGarbage(packing, scan)).toEqual(page)

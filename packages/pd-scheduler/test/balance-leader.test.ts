@@ -74,7 +74,7 @@ describe('adaptive leader balancing', () => {
       const view = afterStoreRestart(600)
       const scheduler = startBalancer(view, {}, random)
       let scanCount = 0
-      for (let result = scheduler.run(); scheduler.inflight.length > 0; ) {
+      for (let result = scheduler.run(); scheduler.inflight.length > 0;) {
         if (result.hasScanned) scanCount++
         scheduler.finishOldest()
         result = scheduler.run({ afterTransferMs: 20 })

@@ -59,7 +59,7 @@ describe('balance', () => {
     const view = sampleView(4)
     view.table.set(4, sampleStore(4, { weights: { leader: 1, region: 0.25 } }))
     for (let index = 0; index < 13; index++) placed(view, 10 + index, range(index, 13), '1 2 3')
-    for (let plan = balanceRegions(view, seededRandom(1)); plan !== undefined; ) {
+    for (let plan = balanceRegions(view, seededRandom(1)); plan !== undefined;) {
       const { region } = plan.state
       const keys = [text(region.startKey), text(region.endKey)] as const
       placed(view, region.id, keys, plan.voters.join(' '), { confVer: region.epoch.confVer + 2 })

@@ -1,6 +1,6 @@
 // @module-tag low-risk
 import { compareBytes, type Region } from '@stratakv/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RegionTree } from '../src/regions/region-tree.ts'
 import { key, region } from './sample-regions.ts'
@@ -64,8 +64,8 @@ const command = fc.oneof(
 )
 
 describe('region tree', () => {
-  it('agrees with the reference implementation', { tags: 'long' }, () => {
-    fc.assert(
+  it('agrees with the reference implementation', { tags: 'long' }, async () => {
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 120 }), (commands) => {
         const tree = new RegionTree<Entry>()
         const naive = new NaiveRegions()

@@ -1,5 +1,5 @@
 import { compareBytes } from '@stratakv/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type HeatmapRange, HeatmapRows } from '../src/key-visualizer/heatmap-rows.ts'
 import { projectRows } from '../src/key-visualizer/row-projection.ts'
@@ -78,10 +78,10 @@ describe('heatmap rows', () => {
     expect(keys.length).toBeLessThanOrEqual(8)
   })
 
-  it('keep the sum and their order, whatever regions report', () => {
+  it('keep the sum and their order, whatever regions report', async () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'b', 'c'), maxLength: 3 })
     const report = fc.tuple(text, text, fc.nat(1000))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(report, { maxLength: 60 }), fc.integer({ min: 1, max: 12 }), (reports, maxRowCount) => {
         const valid = reports.filter(([from, to]) => to === '' || from < to)
         const rows = rowsWith(valid, maxRowCount)
@@ -117,9 +117,9 @@ describe('row projection', () => {
     expect([...projectRows(keysOf('c'), Float64Array.of(4, 4), keysOf('bd'))]).toEqual([2, 4, 2])
   })
 
-  it('preserves the sum', () => {
+  it('preserves the sum', async () => {
     const boundaries = fc.uniqueArray(fc.constantFrom(...'abcdefghij')).map((list) => keysOf(list.sort().join('')))
-    fc.assert(
+    await fc.assert(
       fc.property(
         boundaries,
         boundaries,

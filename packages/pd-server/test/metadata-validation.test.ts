@@ -7,7 +7,7 @@ import { etcdKvMethods, pdMethods, regionToMessage, storeToMessage } from '@stra
 import { PutRequest } from '@stratakv/proto/etcdserverpb'
 import { PutStoreRequest, RegionHeartbeatRequest, RequestHeader } from '@stratakv/proto/pdpb'
 import { forSeeds } from '@stratakv/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { memberMethods } from '../src/member/member-methods.ts'
 import { validateChanges } from '../src/metadata-validation.ts'
@@ -129,7 +129,7 @@ describe('validation before a record is replicated or persisted', () => {
     const any = fc.oneof({ arbitrary: fc.oneof(...httpRequests), weight: 4 }, fc.oneof(...rpcRequests))
     await forSeeds(50, (seed) =>
       fc.assert(
-        fc.asyncProperty(fc.array(any, { maxLength: 150, size: 'max' }), async (requests) => {
+        fc.property(fc.array(any, { maxLength: 150, size: 'max' }), async (requests) => {
           const cluster = await startGroup()
           for (const { send } of requests) {
             await cluster.group.clock.settle(send(cluster), 5000).catch((error) => {

@@ -1,6 +1,6 @@
 import { composeTimestamp, logicalPart, physicalMs, type Timestamp } from '@stratakv/core'
 import { logicalCount } from '@stratakv/core/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { defaultTsoOptions, TsoAllocator } from '../src/tso.ts'
 
@@ -33,7 +33,7 @@ describe('timestamp allocator', () => {
     const saveMs = 10_000
     let now = 0
     const requested: number[] = []
-    for (let result = allocator.allocate(start, now, 1); result.kind === 'window'; ) {
+    for (let result = allocator.allocate(start, now, 1); result.kind === 'window';) {
       requested.push(result.endMs - start)
       expect(requested.length).toBeLessThan(4)
       now += saveMs
@@ -121,14 +121,14 @@ describe('timestamp allocator', () => {
     expect(result).toEqual({ kind: 'window', endMs: start + 3_603_000 })
   })
 
-  it('never repeats or decreases, under any clock changes and crashes', () => {
+  it('never repeats or decreases, under any clock changes and crashes', async () => {
     const step = fc.record({
       wallMs: fc.oneof(fc.integer({ min: 0, max: 100 }), fc.integer({ min: -100_000, max: 100_000 })),
       monotonicMs: fc.integer({ min: 0, max: 200 }),
       count: fc.oneof(fc.integer({ min: 1, max: 10 }), fc.integer({ min: 1, max: logicalCount - 1 })),
       outcome: fc.constantFrom('run', 'run', 'run', 'die', 'die after saving', 'save late', 'close'),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         let [unixMs, now, savedEndMs, last] = [start, 0, 0, -1n]
         let allocator = new TsoAllocator(defaultTsoOptions, savedEndMs, unixMs, now)

@@ -2,7 +2,7 @@
 import { keyInRange, type LockRemoval, NotLeaderError, noMemoryLocks, type Region, RegionError } from '@stratakv/core'
 import { createLock, decodeLock, encodeLock } from '@stratakv/mvcc'
 import { flushPromises } from '@stratakv/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { lockOf, openLockedRegions, text } from './support/locked-regions.ts'
 
@@ -155,7 +155,7 @@ class History {
 
 it('neither loses nor resurrects a lock, whatever happens to the regions meanwhile', async () => {
   await fc.assert(
-    fc.asyncProperty(steps, (all) => new History().run(all)),
+    fc.property(steps, (all) => new History().run(all)),
     { numRuns: 500 },
   )
 })

@@ -1,6 +1,6 @@
 import type { WaitForEdge } from '@stratakv/core'
 import { WaitForGraph } from '@stratakv/pessimistic-lock'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 /** Transaction `startTs` waits for `waitsForTs` to release `key`. The hash of a key is the key itself. */
@@ -84,7 +84,7 @@ describe('the wait-for graph', () => {
     expect(graph.edges).toEqual([edge(3, 4), edge(1, 2, 0)])
   })
 
-  it('agrees with a list of edges', () => {
+  it('agrees with a list of edges', async () => {
     const [txns, ttlMs] = [6, 50]
     const id = fc.integer({ min: 1, max: txns })
     const command = fc.record({
@@ -100,7 +100,7 @@ describe('the wait-for graph', () => {
       key: fc.integer({ min: 0, max: 2 }),
       passMs: fc.constantFrom(0, 0, 10, 30),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 60 }), (commands) => {
         const graph = new WaitForGraph({ edgeTtlMs: ttlMs })
         let now = 0

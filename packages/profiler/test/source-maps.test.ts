@@ -22,7 +22,7 @@ async function bundle(name: string, options: BuildOptions) {
     outfile: file,
     bundle: true,
     platform: 'node',
-    target: 'node20.19',
+    target: 'node26',
     conditions: ['stratakv-source'],
     external: ['@datadog/pprof'],
     ...options,

@@ -14,14 +14,7 @@ import { ProtoError } from './proto-error.ts'
  * - `too-deep`: a recursive message is nested more than {@link maxNestingDepth} levels deep
  */
 export type DecodeErrorReason =
-  | 'truncated'
-  | 'bad-varint'
-  | 'bad-tag'
-  | 'wrong-wire-type'
-  | 'group'
-  | 'unsafe-integer'
-  | 'bad-utf8'
-  | 'too-deep'
+  'truncated' | 'bad-varint' | 'bad-tag' | 'wrong-wire-type' | 'group' | 'unsafe-integer' | 'bad-utf8' | 'too-deep'
 
 /** Recursion limit for decoding, as in other protobuf libraries. Only etcd's transaction messages are recursive. */
 export const maxNestingDepth = 100

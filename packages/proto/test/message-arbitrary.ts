@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { FieldDescriptor } from '../codegen/descriptors.ts'
 import { memberName } from '../codegen/names.ts'
 import type { TypeIndex } from '../codegen/type-index.ts'

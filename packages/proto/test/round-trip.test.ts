@@ -4,7 +4,7 @@
 import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { type MessageDefinition, ProtoDecodeError } from '@stratakv/proto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import Long from 'long'
 import protobuf from 'protobufjs'
 import { beforeAll, describe, expect, it } from 'vitest'
@@ -55,9 +55,9 @@ describe('every message', () => {
     await peer.load(readdirSync(protoDirectory), { keepCase: true })
   })
 
-  it('round-trips', () => {
+  it('round-trips', async () => {
     for (const { definition, values } of subjects) {
-      fc.assert(
+      await fc.assert(
         fc.property(values, (value) => {
           expect(definition.decode(definition.encode(value))).toEqual(value)
         }),
@@ -67,12 +67,12 @@ describe('every message', () => {
     expect(subjects.length).toBeGreaterThan(500)
   })
 
-  it('has the bytes that another implementation reads and writes', () => {
+  it('has the bytes that another implementation reads and writes', async () => {
     const compared = subjects.filter((each) => !each.beyondPeer)
     expect(compared.length).toBeGreaterThan(subjects.length - 10)
     for (const { fullName, definition, values } of compared) {
       const type = peer.lookupType(fullName)
-      fc.assert(
+      await fc.assert(
         fc.property(values, (value) => {
           fc.pre(keepsOrderInObjects(value))
           const bytes = definition.encode(value)
@@ -90,15 +90,15 @@ describe('every message', () => {
     }
   })
 
-  it('is decoded or rejected with ProtoDecodeError, whatever is done to its bytes', () => {
+  it('is decoded or rejected with ProtoDecodeError, whatever is done to its bytes', async () => {
     let rejectedCount = 0
     for (const { fullName, definition, values } of subjects) {
-      fc.assert(
-        fc.property(values, fc.infiniteStream(fc.nat({ max: 255 })), fc.nat(), (value, noise, cut) => {
+      await fc.assert(
+        fc.property(values, fc.nat({ max: 255 }), fc.nat(), (value, noise, cut) => {
           const bytes = definition.encode(value)
           if (bytes.length === 0) return
           const corrupted = bytes.slice(0, 1 + (cut % bytes.length))
-          corrupted[cut % corrupted.length] = noise.next().value as number
+          corrupted[cut % corrupted.length] = noise
           try {
             definition.decode(corrupted)
           } catch (error) {

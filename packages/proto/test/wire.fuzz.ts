@@ -1,7 +1,8 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import type { MethodDefinition, SeededRandom } from '@stratakv/core'
 import type { FuzzTarget } from '@stratakv/testkit/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
+import { xorshift128plus } from 'pure-rand/generator/xorshift128plus'
 import { TypeIndex } from '../codegen/type-index.ts'
 import { ProtoDecodeError } from '../src/errors.ts'
 import * as methods from '../src/gen/methods.ts'
@@ -19,11 +20,10 @@ let arbitraries: MessageArbitraries | undefined
 /** Real messages of each kind, in the bytes our writer gives them. */
 function samples(definition: Definition, random: SeededRandom, count: number): Uint8Array[] {
   arbitraries ??= new MessageArbitraries(new TypeIndex(buildDescriptorSet()))
-  const values = fc.sample(arbitraries.message(`.${definition.typeName}`), {
-    numRuns: count,
-    seed: random.uint32() | 0,
-  })
-  return values.map((value) => definition.encode(value))
+  const messages = arbitraries.message(`.${definition.typeName}`)
+  // `fc.sample` is asynchronous. The bias factor 2 makes every second value an edge case, as in its first samples.
+  const source = new fc.Random(xorshift128plus(random.uint32() | 0))
+  return Array.from({ length: count }, () => definition.encode(messages.generate(source, 2).value))
 }
 
 /** The first two bytes of an input choose the message, so that one target covers a whole service. */

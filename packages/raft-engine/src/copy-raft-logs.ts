@@ -138,7 +138,7 @@ async function clearTarget(target: RaftLogEngine): Promise<void> {
 
 async function copyRegion(source: RaftLogEngine, region: SourceRegion, writer: CopyWriter): Promise<void> {
   const { regionId, firstIndex, endIndex } = region
-  for (let at = firstIndex; at < endIndex; ) {
+  for (let at = firstIndex; at < endIndex;) {
     const to = Math.min(at + maxReadCount, endIndex)
     const entries = await readSource(region, () =>
       source.entries(regionId, at, to, { maxBytes: writer.remainingBytes }),

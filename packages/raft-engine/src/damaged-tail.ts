@@ -30,7 +30,7 @@ export async function examineDamage(
 
   for (let start = offset; start < sizeBytes; start += windowBytes) {
     const window = buffer.subarray(0, await file.readAt(buffer, start))
-    for (let found = syncMarkerLengthAt - 1; ; ) {
+    for (let found = syncMarkerLengthAt - 1; ;) {
       found = window.indexOf(syncMarkerBytes, found + 1)
       if (found < 0) break
       const at = found - syncMarkerLengthAt

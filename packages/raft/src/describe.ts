@@ -86,14 +86,7 @@ export function formatId(id: NodeId): string {
 }
 
 export type ProgressField =
-  | 'state'
-  | 'match'
-  | 'next'
-  | 'isLearner'
-  | 'isPaused'
-  | 'pendingSnapshot'
-  | 'isRecentlyActive'
-  | 'inflights'
+  'state' | 'match' | 'next' | 'isLearner' | 'isPaused' | 'pendingSnapshot' | 'isRecentlyActive' | 'inflights'
 
 export function formatProgress(progress: Readonly<Pick<Progress, ProgressField>>): string {
   const { state, match, next, isLearner, isPaused, pendingSnapshot, isRecentlyActive, inflights } = progress

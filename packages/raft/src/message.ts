@@ -42,10 +42,7 @@ export type PeerMessageType =
 
 /** Messages between a node and its own storage. They never leave the process. */
 export type StorageMessageType =
-  | 'storage-append'
-  | 'storage-append-response'
-  | 'storage-apply'
-  | 'storage-apply-response'
+  'storage-append' | 'storage-append-response' | 'storage-apply' | 'storage-apply-response'
 
 /** Messages that a node or the application steps locally. They are never sent to another node. */
 export type LocalMessageType = 'hup' | 'beat' | 'unreachable' | 'snapshot-status' | 'check-quorum' | 'forget-leader'

@@ -83,7 +83,7 @@ export class Group {
 
   /** Delivers messages until no node has anything left to do. */
   run(): void {
-    for (let madeProgress = true; madeProgress; ) {
+    for (let madeProgress = true; madeProgress;) {
       madeProgress = false
       for (const [id, { node, storage, applied }] of this.members) {
         while (node.hasReady) {

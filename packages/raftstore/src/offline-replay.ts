@@ -111,7 +111,7 @@ export async function replayLogs(store: OfflineStore): Promise<LogReplay> {
 
   // Committed entries go first, because a committed merge overrides the undecided entries of its source.
   for (const isCommittedOnly of [true, false]) {
-    for (let hasProgress = true; hasProgress; ) {
+    for (let hasProgress = true; hasProgress;) {
       hasProgress = false
       for (const replica of replicas.values()) {
         for (let entry = nextEntry(replica); entry !== undefined; entry = nextEntry(replica)) {

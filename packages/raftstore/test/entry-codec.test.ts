@@ -2,7 +2,7 @@ import * as eraftpb from '@stratakv/proto/eraftpb'
 import type { Entry } from '@stratakv/raft'
 import { entryToProto, newMessage, putEntryHeader } from '@stratakv/raft/internal'
 import { decodeEntry, encodeEntry } from '@stratakv/raft/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodePeerMessage, encodePeerMessage } from '../src/wire/peer-message-codec.ts'
 import { encodeWrite } from '../src/wire/write-codec.ts'
@@ -28,8 +28,8 @@ const entry: fc.Arbitrary<Entry> = fc.record({
 /** The encoding by the generated protobuf code. */
 const referenceEncoding = (one: Entry) => eraftpb.Entry.encode(entryToProto(one))
 
-it('an entry has the same encoding wherever it comes from', () => {
-  fc.assert(
+it('an entry has the same encoding wherever it comes from', async () => {
+  await fc.assert(
     fc.property(entry, (one) => {
       expect(encodeEntry(one)).toEqual(referenceEncoding(one))
       expect(encodeEntry(decodeEntry(referenceEncoding(one)))).toEqual(referenceEncoding(one))

@@ -16,7 +16,7 @@ function start() {
   const run = (ms: number, changes: Partial<typeof idle> = {}) => {
     const { bytesPerSecond, delayMs, ...backlog } = { ...idle, ...changes }
     let limits: ReplicationLimits | undefined
-    for (const end = now + ms; now < end; ) {
+    for (const end = now + ms; now < end;) {
       now += intervalMs
       limits = policy.observe({
         now,

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { TickSlots } from '../src/store/tick-slots.ts'
 
@@ -30,12 +30,12 @@ describe('tick slots', () => {
     expect(Math.max(...replicasPerSlot)).toBe(Math.ceil(replicaCount / maxSlotCount))
   })
 
-  it('never fire less than an interval apart, for any replica count and delays', () => {
+  it('never fire less than an interval apart, for any replica count and delays', async () => {
     const step = fc.record({
       lateMs: fc.integer({ min: 0, max: 3000 }),
       replicaCount: fc.integer({ min: 0, max: 5000 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const slots = new TickSlots(tickMs, 0)
         const tickedAt = new Map<number, number>()

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { columnFamilies, type Modify } from '@stratakv/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodeCommand, encodeCommand } from '../src/wire/command-codec.ts'
 import { encodeWrite } from '../src/wire/write-codec.ts'
@@ -25,8 +25,8 @@ function expectSame(actual: unknown, expected: unknown): void {
   if (!isDeepStrictEqual(actual, expected)) expect(actual).toEqual(expected)
 }
 
-it('a write has the same encoding as from encodeCommand, and round-trips', () => {
-  fc.assert(
+it('a write has the same encoding as from encodeCommand, and round-trips', async () => {
+  await fc.assert(
     fc.property(epoch, fc.array(change, { maxLength: 20 }), (at, changes) => {
       const command = { epoch: at, body: { type: 'write', changes } } as const
       const encoded = encodeWrite(at, changes)!

@@ -2,19 +2,18 @@ import { readFileSync } from 'node:fs'
 import { errorMessage } from '@stratakv/core/internal'
 
 /** The version of the binaries in `package.json`. */
-export const bindingVersion = '2.15.0'
+export const bindingVersion = '2.18.0'
 
 /** What decides whether RocksDB's binary is installed and loads. */
 export interface Host {
   readonly platform: string
   readonly arch: string
-  readonly nodeVersion: string
   readonly isMusl: boolean
 }
 
 export function currentHost(): Host {
-  const { platform, arch, versions } = process
-  return { platform, arch, nodeVersion: versions.node, isMusl: platform === 'linux' && isMusl() }
+  const { platform, arch } = process
+  return { platform, arch, isMusl: platform === 'linux' && isMusl() }
 }
 
 function isMusl(): boolean {
@@ -38,7 +37,10 @@ export function explainLoadFailure(cause: unknown, host: Host): string {
     return `RocksDB has no binary for ${platform}-${arch}`
   if (host.isMusl) return "RocksDB's binary needs glibc, and this system has musl"
   const { code }: { code?: unknown } = Object(cause)
-  if (code === 'MODULE_NOT_FOUND') return explainMissingBinary(host)
+  if (code === 'MODULE_NOT_FOUND') {
+    const install = `npm install ${binaryPackage(host)}@${bindingVersion}`
+    return `RocksDB's binary, an optional dependency, is not installed or not next to the bundle: run "${install}"`
+  }
   const detail = errorMessage(cause).trim().replaceAll(/\s+/g, ' ')
   if (/GLIBC_[\d.]+' not found/.test(detail)) return "RocksDB's binary needs glibc 2.34, and this system's is older"
   if (/(GLIBCXX|CXXABI)_[\d.]+' not found/.test(detail))
@@ -46,13 +48,4 @@ export function explainLoadFailure(cause: unknown, host: Host): string {
   if (platform === 'darwin' && /newer than running OS|Symbol not found/i.test(detail))
     return `RocksDB's binary is built for macOS 26: ${detail}`
   return detail
-}
-
-function explainMissingBinary(host: Host): string {
-  const [major = 0, minor = 0] = host.nodeVersion.split('.').map(Number)
-  const install = `run "npm install ${binaryPackage(host)}@${bindingVersion}"`
-  // The binaries declare the engines ^22.18.0 || >=24.0.0.
-  return major >= 24 || (major === 22 && minor >= 18)
-    ? `RocksDB's binary, an optional dependency, is not installed or not next to the bundle: ${install}`
-    : `RocksDB's binary is not installed, and npm skips it on Node.js ${major}.${minor}: reinstall with Node.js 22.18 or 24, or ${install}`
 }

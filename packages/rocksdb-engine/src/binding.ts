@@ -63,8 +63,8 @@ let denoBinding: Binding | undefined
 /**
  * Loads the addon on first use, so that this package can be imported on platforms without a binary.
  *
- * Only the binaries are dependencies. The package with the JavaScript layer would make yarn fail on Node 20, and pnpm
- * over an install script.
+ * Only the binaries are dependencies. The package with the JavaScript layer would make pnpm fail over an install
+ * script.
  *
  * @throws RocksdbUnavailableError
  */

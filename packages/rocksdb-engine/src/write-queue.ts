@@ -158,7 +158,7 @@ export class WriteQueue {
     this.#checkNotPoisoned()
     const iterator = this.#deps.iterate(cf, { lowerBound: start, upperBound: end, keysOnly: true })
     try {
-      for (let found = await iterator.seekToFirst(); found; ) {
+      for (let found = await iterator.seekToFirst(); found;) {
         const changes: KeyChange[] = []
         for (; found && changes.length < maxGroupChangeCount; found = await iterator.next())
           changes.push({ type: 'delete', cf, key: iterator.key })

@@ -2,15 +2,13 @@ import { expect, it, vi } from 'vitest'
 import { checkRocksdbAvailable } from '../src/availability.ts'
 import { explainLoadFailure, type Host } from '../src/binary-support.ts'
 
-const debian: Host = { platform: 'linux', arch: 'x64', nodeVersion: '22.18.0', isMusl: false }
+const debian: Host = { platform: 'linux', arch: 'x64', isMusl: false }
 const missing = Object.assign(new Error('Cannot find module'), { code: 'MODULE_NOT_FOUND' })
 const lacking = (version: string) => new Error(`version \`${version}' not found (required by rocksdb-js.node)`)
 
 it.each<[string, Partial<Host>, Error, RegExp]>([
-  ['Node 20', { nodeVersion: '20.20.2' }, missing, /not installed, and npm skips .*npm install \S+linux-x64-glibc@/],
-  ['Node 23', { nodeVersion: '23.19.0' }, missing, /not installed, and npm skips/],
   ['omitted optional dependencies', { platform: 'win32' }, missing, /not installed.*win32-x64@/],
-  ['musl, even on Node 20', { isMusl: true, nodeVersion: '20.20.2' }, missing, /has musl$/],
+  ['musl, also if the binary is missing', { isMusl: true }, missing, /has musl$/],
   ['an old libstdc++', {}, lacking('GLIBCXX_3.4.30'), /libstdc\+\+ of GCC 12/],
   ['an old glibc', {}, lacking('GLIBC_2.33'), /glibc 2\.34/],
   ['an old macOS', { platform: 'darwin' }, new Error('Symbol not found: x\n  Expected in: y'), /macOS 26.*in: y$/],

@@ -153,7 +153,7 @@ describe('a corrupt database', () => {
       () => engine.iterate('default').seek(key(1500)),
       async () => {
         const iterator = engine.iterate('default')
-        for (let found = await iterator.seekToFirst(); found; ) found = await iterator.next()
+        for (let found = await iterator.seekToFirst(); found;) found = await iterator.next()
       },
     ]) {
       const error = await caught(read)

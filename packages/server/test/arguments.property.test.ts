@@ -18,7 +18,7 @@ import { InvalidArgumentError, jsonMessage, StrataError, textResponse, unary } f
 import { healthMethods } from '@stratakv/proto'
 import { defaultModules, keyTypes, type Module, type ModuleContext, StorageNode } from '@stratakv/server'
 import { optionalCommandNames } from '@stratakv/tikv-service'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   type ArgumentType,
@@ -335,7 +335,7 @@ async function checkSubject({ methods, open }: Subject, numRuns: number): Promis
       signature.valid.map((args) => ({ key, args, isValid: true })),
       { arbitrary: signature.mutated.filter(Array.isArray).map((args) => ({ key, args, isValid: false })), weight: 3 },
     )
-    const property = fc.asyncProperty(calls, async ({ args, isValid }) => {
+    const property = fc.property(calls, async ({ args, isValid }) => {
       const models = { raw: initialModel(), txn: initialModel() }
       const [outcome] = await Promise.allSettled([invoke(await open(fixture, closes), key, args as unknown[])])
       try {
@@ -490,7 +490,7 @@ function checkComposition(type: ArgumentType, numRuns: number, toOptions: (value
     await node.raw.put('a', 'b')
     expect(hex((await node.raw.get('a'))!)).toBe(hex('b'))
   }
-  const property = fc.asyncProperty(values, async ({ value, isValid }) => {
+  const property = fc.property(values, async ({ value, isValid }) => {
     if (!type.allows(value)) await expect(run(value)).rejects.toBeInstanceOf(InvalidArgumentError)
     else
       await run(value).catch((error) => {

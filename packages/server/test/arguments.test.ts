@@ -5,7 +5,7 @@ import { InvalidArgumentError, StrataError } from '@stratakv/core'
 import * as grpc from '@stratakv/grpc'
 import { createMemoryEngine } from '@stratakv/memory'
 import * as server from '@stratakv/server'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { anything } from './support/argument-types.ts'
 import { serveTestNode } from './support/test-node.ts'
@@ -188,7 +188,7 @@ describe('arguments of the server and of gRPC', () => {
       'unknown',
     )
     await fc.assert(
-      fc.asyncProperty(option, anything, (name, value) =>
+      fc.property(option, anything, (name, value) =>
         StorageNode.open({ config, [name]: value }).then(
           (node) => node.close(),
           (error) => void expect(error).toBeInstanceOf(InvalidArgumentError),
@@ -197,9 +197,9 @@ describe('arguments of the server and of gRPC', () => {
     )
   })
 
-  it('accepts any value of a configuration key or throws a typed error', () => {
+  it('accepts any value of a configuration key or throws a typed error', async () => {
     const schema = server.configSchema()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...schema.keys.keys()), anything, (key, value) => {
         try {
           schema.complete({ [key]: value })

@@ -67,7 +67,7 @@ export abstract class PageFile {
   flush(): void {
     const length = this.#bufferedBytes
     this.#bufferedBytes = 0
-    for (let at = 0; at < length; )
+    for (let at = 0; at < length;)
       at += writeSync(this.handle.fd, this.#buffer, at, length - at, this.#bufferOffset + at)
   }
 

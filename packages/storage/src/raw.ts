@@ -258,7 +258,7 @@ export class RawStore {
 
   /** Deletes in batches, so a failure leaves a part of the range. */
   async #deleteKeys(request: RawDeleteRangeRequest): Promise<void> {
-    for (let { startKey } = request; ; ) {
+    for (let { startKey } = request; ;) {
       const pairs = await this.scan({ ...request, startKey, limit: deletionBatchKeyCount, keyOnly: true })
       const keys = pairs.map(({ key }) => key)
       if (keys.length > 0) await this.batchDelete({ ...request, keys })

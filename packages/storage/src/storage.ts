@@ -346,7 +346,7 @@ export class Storage {
     const options = { ...this.#pessimisticLocks }
     const context = Object.assign({ keysToCheck: request.keys.map(({ key }) => key) }, request.context)
     const deadline = clock.now() + maxWaitMs(request, options)
-    for (let attempt = request; ; ) {
+    for (let attempt = request; ;) {
       const result = await this.execute(pessimisticLockCommand(attempt, options, deadlineOf(context, clock)), context)
       if (result.type === 'locked') return result.results
       const waitResult = await result.wait

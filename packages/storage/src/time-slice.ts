@@ -91,7 +91,7 @@ async function repeatAsync(
   firstResult: MaybePromise<boolean>,
 ): Promise<void> {
   try {
-    for (let hasMore = await firstResult; hasMore; ) {
+    for (let hasMore = await firstResult; hasMore;) {
       if (slice.isExhausted()) await slice.pause()
       const next = step()
       hasMore = isPromise(next) ? await next : next

@@ -1,6 +1,6 @@
 // The library needs this polyfill before it is loaded.
 import 'reflect-metadata'
-import { createPrivateKey, X509Certificate as NodeCertificate, webcrypto } from 'node:crypto'
+import { createPrivateKey, X509Certificate as NodeCertificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import {
   AuthorityKeyIdentifierExtension,
@@ -37,8 +37,8 @@ const dayMs = 86_400_000
 const backdateMs = 3_600_000
 
 async function prepare({ commonName, days }: CertificateRequest) {
-  const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify'])
-  const key = PemConverter.encode(await webcrypto.subtle.exportKey('pkcs8', keys.privateKey), 'PRIVATE KEY')
+  const keys = await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify'])
+  const key = PemConverter.encode(await crypto.subtle.exportKey('pkcs8', keys.privateKey), 'PRIVATE KEY')
   const validity = {
     notBefore: new Date(systemClock().unixMs() - backdateMs),
     notAfter: new Date(systemClock().unixMs() + days * dayMs),
@@ -85,7 +85,7 @@ export async function issueCertificate(
     subject: name,
     issuer: issuer.subjectName,
     publicKey: keys.publicKey,
-    signingKey: await webcrypto.subtle.importKey('pkcs8', pkcs8, algorithm, false, ['sign']),
+    signingKey: await crypto.subtle.importKey('pkcs8', pkcs8, algorithm, false, ['sign']),
     signingAlgorithm: algorithm,
     notBefore: validity.notBefore,
     notAfter: new Date(Math.min(validity.notAfter.getTime(), issuer.notAfter.getTime())),

@@ -147,7 +147,7 @@ describe("durability, verified from the server's system calls", () => {
         const request = pdpb.TsoRequest.encode(pdpb.TsoRequest.create({ header, count: 200_000 }))
         const round = Array<Uint8Array>(20).fill(request)
         let first: number | undefined
-        for (let last = 0; last - (first ?? last) < tsoWindowMs || last === 0; ) {
+        for (let last = 0; last - (first ?? last) < tsoWindowMs || last === 0;) {
           const { responses: timestamps } = await pd.exchange(pdMethods.tso, round)
           last = Number(timestamps.at(-1)!.timestamp!.physical)
           first ??= last

@@ -123,7 +123,7 @@ class FaultyFileSystemImpl extends InterceptedFileSystem implements FaultyFileSy
 
   #pickRandomSectors(lengthBytes: number, offset: number): [number, number][] {
     const kept: [number, number][] = []
-    for (let start = 0; start < lengthBytes; ) {
+    for (let start = 0; start < lengthBytes;) {
       const end = Math.min(lengthBytes, start + sectorBytes - ((offset + start) % sectorBytes))
       if (randomBelow(this.#random, 2) === 0) kept.push([start, end])
       start = end

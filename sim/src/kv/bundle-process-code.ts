@@ -69,7 +69,7 @@ async function bundleSources(packages: string, rewrite: Plugin): Promise<{ code:
     write: false,
     platform: 'node',
     format: 'cjs',
-    target: 'node20.19',
+    target: 'node26',
     supported: { 'dynamic-import': false },
     conditions: ['stratakv-source'],
     plugins: [shareOthers, rewrite],

@@ -32,7 +32,7 @@ async function withCalls(
 
 /** Waits for a condition, but goes on without it. */
 async function waitFor({ cluster: { clock } }: FaultContext, isDone: () => boolean): Promise<void> {
-  for (const deadline = clock.now() + maxStepMs; !isDone() && clock.now() < deadline; ) await sleep(clock, 1000)
+  for (const deadline = clock.now() + maxStepMs; !isDone() && clock.now() < deadline;) await sleep(clock, 1000)
 }
 
 async function dropToOneReplica(context: FaultContext): Promise<void> {

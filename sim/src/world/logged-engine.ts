@@ -78,7 +78,7 @@ async function replay({ fileSystem, checksum }: LoggedEngineDeps, path: string, 
   await file.close()
   if (readBytes !== bytes.length)
     throw new EngineCorruptionError(path, `short read: got ${readBytes} of ${bytes.length} bytes`)
-  for (let offset = 0; offset + recordHeaderBytes <= bytes.length; ) {
+  for (let offset = 0; offset + recordHeaderBytes <= bytes.length;) {
     const decoded = decodeRecord(bytes, offset, checksum)
     // The tail was torn by a power failure. It was never acknowledged as durable.
     if (decoded === undefined) return

@@ -96,7 +96,7 @@ export class MachineDisk {
   /** In steps, so that a write in progress notices that the disk has recovered. */
   async #pace(clock: ProcessClock, sizeBytes: number): Promise<void> {
     while (this.behavior.isEngineHung) await sleep(clock, hungPollMs)
-    for (let leftBytes = sizeBytes; leftBytes > 0; ) {
+    for (let leftBytes = sizeBytes; leftBytes > 0;) {
       const { engineBytesPerSecond } = this.behavior
       await sleep(clock, 1000 * Math.min(1, leftBytes / engineBytesPerSecond))
       leftBytes -= engineBytesPerSecond

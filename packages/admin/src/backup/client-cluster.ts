@@ -165,7 +165,7 @@ async function* scanBatches(route: KeyRoute, { range, ts }: ScanRequest): AsyncG
   let remaining = route.scanRange(range)
   // Without `ts`, each page has a new snapshot, because no safe point would keep GC from overtaking a long scan.
   const limit = mode === 'txn' && ts === undefined ? scanPageSize : undefined
-  for (let count = limit; count === limit; ) {
+  for (let count = limit; count === limit;) {
     const reader = mode === 'raw' ? client.raw : await client.snapshot(ts === undefined ? {} : { at: ts })
     let [batch, batchBytes]: [Pair[], number] = [[], 0]
     count = 0

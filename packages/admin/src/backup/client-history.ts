@@ -71,7 +71,7 @@ export class ClientHistory implements ClusterHistory {
       checkpoint: from,
       held: [] as readonly LoggedChange[],
     }))
-    for (let checkpoint = from; ; ) {
+    for (let checkpoint = from; ;) {
       const lagging = feeds.filter((feed) => feed.checkpoint === checkpoint)
       await Promise.all(
         lagging.map(async (feed) => {

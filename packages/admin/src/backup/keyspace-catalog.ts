@@ -66,7 +66,7 @@ export class KeyspaceCatalog {
     if (pdHttp === undefined) return [defaultKeyspace]
     const all: Keyspace[] = []
     try {
-      for (let token = '0'; token !== ''; ) {
+      for (let token = '0'; token !== '';) {
         const page = await pdHttp.callV2<KeyspacePage>('GET', `/keyspaces?limit=${pageSize}&page_token=${token}`)
         for (const { id, name, state, created_at: createdAt, config = {} } of page.keyspaces ?? [])
           all.push({ id, name, state: state.toLowerCase() as Keyspace['state'], createdAt, config })

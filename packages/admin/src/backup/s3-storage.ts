@@ -135,7 +135,7 @@ export class S3Storage implements ObjectStorage {
       sizeBytes: async () => first.sizeBytes,
       readAt: async (target, offset) => {
         const end = Math.min(offset + target.length, first.sizeBytes)
-        for (let at = offset; at < end; ) {
+        for (let at = offset; at < end;) {
           if (at < part.offset || at >= part.offset + part.bytes.length)
             part = await this.#download(path, at, first.etag)
           const bytes = part.bytes.subarray(at - part.offset, end - part.offset)

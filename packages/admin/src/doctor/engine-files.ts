@@ -57,7 +57,7 @@ export async function readAllEntries(
   let doneBytes = 0
   for (const [index, cf] of columnFamilies.entries()) {
     const iterator = engine.iterate(cf)
-    for (let found = await iterator.seekToFirst(); found; ) found = await iterator.next()
+    for (let found = await iterator.seekToFirst(); found;) found = await iterator.next()
     doneBytes += sizes[index]!
     onProgress?.(doneBytes, totalBytes)
   }

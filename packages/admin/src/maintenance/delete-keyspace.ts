@@ -65,7 +65,7 @@ export async function deleteKeyspace(cluster: RemoteCluster, name: string): Prom
 
 async function deleteRange(connection: AdminConnection, mode: 'raw' | 'txn', { start, end }: KeyRange): Promise<void> {
   let attemptCount = 0
-  for (let from = start; compareBytes(from, end) < 0; ) {
+  for (let from = start; compareBytes(from, end) < 0;) {
     const outcome = await deleteInFirstRegion(connection, mode, { start: from, end })
     if (typeof outcome !== 'string') [from, attemptCount] = [outcome, 0]
     else if (++attemptCount < maxAttemptCount) await sleep(connection.clock, retryDelayMs)

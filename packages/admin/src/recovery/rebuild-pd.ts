@@ -138,7 +138,7 @@ export async function rebuildPd(directory: string, options: PdRebuildOptions): P
   const path = normalizeDirectoryPath(directory)
   const pdPath = `${path}/${placementDriverDirectory}`
 
-  for (let parent = resolve(path); parent !== dirname(parent); ) {
+  for (let parent = resolve(path); parent !== dirname(parent);) {
     parent = dirname(parent)
     if ((await fs.stat(`${parent}/${markerFileName}`)) ?? (await fs.stat(`${parent}/STORES`)))
       throw new AdminError(

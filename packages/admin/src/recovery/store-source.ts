@@ -77,7 +77,7 @@ export async function keyspacesWithData(reader: EngineReader): Promise<Keyspace[
       upperBound: keyModeRanges(mode)[0]!.end,
     })
     try {
-      for (let found = await cursor.seekToFirst(); found; ) {
+      for (let found = await cursor.seekToFirst(); found;) {
         // The first group of the encoding has the prefix unchanged.
         const { keyspaceId } = splitKeyspaceKey(cursor.key)!
         ids.add(keyspaceId)

@@ -108,7 +108,7 @@ export class ChangeSorter {
     const changes = this.#sort().toReversed()
     let keptCount = 0
     let keptBytes = 0
-    for (let index = 0, bytes = 0; index < changes.length; ) {
+    for (let index = 0, bytes = 0; index < changes.length;) {
       const { timestamp } = changes[index]!
       for (; index < changes.length && changes[index]!.timestamp === timestamp; index++)
         bytes += sizeOf(changes[index]!)

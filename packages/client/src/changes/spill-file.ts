@@ -134,7 +134,7 @@ function encodeBlock(changes: readonly Change[]): Uint8Array {
 function decodeBlock(bytes: Uint8Array): Change[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   const changes: Change[] = []
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const keyEnd = offset + headerBytes + view.getUint32(offset + 24)
     const valueBytes = view.getInt32(offset + 28)
     changes.push({

@@ -22,7 +22,7 @@ const pageSize = 1000
 /** Fetches all keyspaces, including deleted ones. */
 export async function listKeyspaces(pd: PdHttpClient, signal?: AbortSignal): Promise<readonly KeyspaceResponse[]> {
   const all: KeyspaceResponse[] = []
-  for (let token = '0'; token !== ''; ) {
+  for (let token = '0'; token !== '';) {
     const page = await pd.callV2<KeyspacePage>(
       'GET',
       `/keyspaces?limit=${pageSize}&page_token=${token}`,

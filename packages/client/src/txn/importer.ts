@@ -164,7 +164,7 @@ export class Importer {
   async #splitRegions(pairs: SortBuffer): Promise<void> {
     const { placementDriver, toBoundary } = this.#deps
     const keys: Uint8Array[] = []
-    for (let index = 0; index < pairs.count; ) {
+    for (let index = 0; index < pairs.count;) {
       const end = await this.#endOfRegion(pairs, index, pairs.count)
       for (let bytes = 0; index < end; index++) {
         bytes += storedOverheadBytes + pairs.bytesAt(index)

@@ -69,7 +69,7 @@ export class SnapshotReads {
   }
 
   async #retryGet(scope: CallScope, key: Uint8Array, firstError: kvrpcpb.KeyError): Promise<Uint8Array | undefined> {
-    for (let error = firstError; ; ) {
+    for (let error = firstError; ;) {
       await this.resolveReadLocks(scope, [this.extractLock(error)])
       const response = await this.#sendGet(scope, key)
       if (response.error === undefined) return valueIn(response)

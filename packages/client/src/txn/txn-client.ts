@@ -222,7 +222,7 @@ export class TxnClient {
     options: RunOptions<Mode> = {},
   ): Promise<T> {
     const retryScope = this.#env.openScope(options.signal)
-    for (let conflicts: ConflictHistory | undefined; ; ) {
+    for (let conflicts: ConflictHistory | undefined; ;) {
       await using txn = await this.begin(options, conflicts)
       try {
         if (txn instanceof LockingRetry) await txn.lockFirst(conflicts!, options.signal)

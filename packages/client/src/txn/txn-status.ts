@@ -5,8 +5,7 @@ import { keyToString } from './key-to-string.ts'
 
 /** The status of a finished transaction, which never changes. */
 export type FinalTxnStatus =
-  | { readonly type: 'committed'; readonly commitTs: Timestamp }
-  | { readonly type: 'rolled-back' }
+  { readonly type: 'committed'; readonly commitTs: Timestamp } | { readonly type: 'rolled-back' }
 
 /** The status of the transaction that holds a lock. */
 export type TxnStatus =

@@ -1,6 +1,6 @@
 import { compareBytes, type Region } from '@stratakv/core'
 import { encodeBytes } from '@stratakv/wasm'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { firstKeyFrom, intersectWithRegion } from '../../src/txn/region-boundary.ts'
 
@@ -23,8 +23,8 @@ const almostEncoded = fc
   .tuple(anyBytes, fc.nat(30), anyBytes)
   .map(([key, length, tail]) => Uint8Array.from([...encodeBytes(key).subarray(0, length), ...tail.subarray(0, 3)]))
 
-it('finds the smallest transactional key at or after any boundary', () => {
-  fc.assert(
+it('finds the smallest transactional key at or after any boundary', async () => {
+  await fc.assert(
     fc.property(fc.oneof(anyBytes, almostEncoded), anyBytes, (boundary, key) => {
       const first = firstKeyFrom(boundary)
       expect(compareBytes(encodeBytes(first), boundary)).toBeGreaterThanOrEqual(0)

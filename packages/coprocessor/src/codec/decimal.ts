@@ -55,7 +55,7 @@ export function decodeDecimal(bytes: Uint8Array, start: number): Decimal {
   let small = 0
   let unscaled = 0n
   // Only the first group of the integer part and the last one of the fraction can be short.
-  for (let rest = precision, at = first; rest > 0; ) {
+  for (let rest = precision, at = first; rest > 0;) {
     const digits = rest > scale ? (rest - scale) % groupDigits || groupDigits : Math.min(rest, groupDigits)
     rest -= digits
     let group = 0

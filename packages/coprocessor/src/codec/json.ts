@@ -154,7 +154,7 @@ export function membersOf(object: Json): JsonMember[] {
 }
 
 export function memberOf(json: Json, key: Uint8Array): Json | undefined {
-  for (let low = 0, high = json.type === jsonType.object ? countOf(json) : 0; low < high; ) {
+  for (let low = 0, high = json.type === jsonType.object ? countOf(json) : 0; low < high;) {
     const middle = (low + high) >> 1
     const order = compareBytes(key, keyAt(json, middle))
     if (order === 0) return childAt(json, middle)

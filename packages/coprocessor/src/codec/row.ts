@@ -82,7 +82,7 @@ function endOffset(bytes: Uint8Array, ends: number, isLarge: boolean, index: num
 }
 
 function search(bytes: Uint8Array, ids: number, isLarge: boolean, from: number, to: number, id: number): number {
-  for (let low = from, high = to; low < high; ) {
+  for (let low = from, high = to; low < high;) {
     const middle = (low + high) >> 1
     const found = isLarge ? littleEndianWord(bytes, ids + 4 * middle) >>> 0 : bytes[ids + middle]!
     if (found === id) return middle

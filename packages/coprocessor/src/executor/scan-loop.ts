@@ -76,7 +76,7 @@ export class ScanLoop {
     // Building the plan was a step of its own.
     endStep()
 
-    for (let count = firstBatchCount; ; ) {
+    for (let count = firstBatchCount; ;) {
       const startedAt = this.clock.now()
       const batch = yield* wait(this.scan.nextBatch(Math.min(count, visitor.wantedCount?.() ?? count)))
       this.readMs += this.clock.now() - startedAt

@@ -86,7 +86,7 @@ export class Compiler {
   #flatten(expr: Expr): Expr[] {
     if (expr.sig !== signatures.LogicalAnd && expr.sig !== signatures.LogicalOr) return this.children(expr)
     const args: Expr[] = []
-    for (const pending = [expr]; pending.length > 0; ) {
+    for (const pending = [expr]; pending.length > 0;) {
       const next = pending.pop()!
       if (next.tp !== exprType.scalarFunc || next.sig !== expr.sig) args.push(next)
       else for (const child of this.children(next).reverse()) pending.push(child)

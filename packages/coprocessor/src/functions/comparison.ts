@@ -52,7 +52,7 @@ function inList(type: ScalarType): ScalarFunction {
     return () => {
       const value = get()
       if (value === null) return null
-      for (let low = 0, high = sorted.length; low < high; ) {
+      for (let low = 0, high = sorted.length; low < high;) {
         const middle = (low + high) >> 1
         const order = compare(value, sorted[middle]!)
         if (order === 0) return 1

@@ -82,7 +82,7 @@ export class WorkerProcess {
   /** Runs the request on the pairs of `scan`, which is charged for its result. @throws CoprocessorError, or as `scan` does */
   async run(scan: Pick<RangeScan, 'next' | 'charge' | 'suspend'>): Promise<TaskResult & ScanCounts> {
     let chargedBytes = 0
-    for (let command: WorkerCommand = { type: 'run' }; ; ) {
+    for (let command: WorkerCommand = { type: 'run' }; ;) {
       scan.suspend()
       const reply = await this.#call(command)
       if (reply.type === 'done') {

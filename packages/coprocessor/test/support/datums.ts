@@ -5,7 +5,7 @@ import { Cell, flag } from '../../src/codec/datum.ts'
 /** Describes datums by value, because an integer or a string has two encodings, and a decimal one for each precision. */
 export function describeDatums(bytes: Uint8Array): string[] {
   const values: string[] = []
-  for (const cell = new Cell(); cell.end < bytes.length; ) values.push(describe(cell.parse(bytes, cell.end)))
+  for (const cell = new Cell(); cell.end < bytes.length;) values.push(describe(cell.parse(bytes, cell.end)))
   return values
 }
 

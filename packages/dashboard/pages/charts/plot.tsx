@@ -1,4 +1,4 @@
-import type { JSX } from 'preact'
+import type { HTMLAttributes } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import uPlot from 'uplot'
 import { axisRange } from './time-range.ts'
@@ -6,7 +6,7 @@ import { axisRange } from './time-range.ts'
 /** uPlot options without the size, which comes from the style sheet. */
 export type PlotOptions = Omit<uPlot.Options, 'width' | 'height'>
 
-interface PlotProps extends Pick<JSX.HTMLAttributes<HTMLDivElement>, 'class' | 'title'> {
+interface PlotProps extends Pick<HTMLAttributes<HTMLDivElement>, 'class' | 'title'> {
   /** Accessible name. Without it, the plot is hidden from screen readers. */
   readonly label?: string
   /** Read once, when the plot is mounted. Change the plot's `key` to apply other options. */
@@ -24,7 +24,7 @@ interface PlotProps extends Pick<JSX.HTMLAttributes<HTMLDivElement>, 'class' | '
 export function Plot(props: PlotProps) {
   const { label, options, data } = props
   const container = useRef<HTMLDivElement>(null)
-  const plot = useRef<uPlot>()
+  const plot = useRef<uPlot>(undefined)
   /** Holds the callbacks of the latest render, because the uPlot instance outlives a render. */
   const latest = useRef(props)
   latest.current = props

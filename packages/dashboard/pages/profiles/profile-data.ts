@@ -135,7 +135,7 @@ export async function readActivity(storeId: number, { toMs }: ProfileSelection, 
 function splitFiles(bytes: Uint8Array): Uint8Array[] {
   const files: Uint8Array[] = []
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const endOffset = offset + 4 + view.getUint32(offset)
     // Copy, because each file's buffer is transferred to the worker.
     files.push(bytes.slice(offset + 4, endOffset))

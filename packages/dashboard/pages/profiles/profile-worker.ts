@@ -9,8 +9,7 @@ import {
 
 /** A request from the page. `save` exports the profiles of the last analysis. */
 export type WorkerTask =
-  | { readonly id: number; readonly request: AnalysisRequest }
-  | { readonly id: number; readonly save: ExportFormat }
+  { readonly id: number; readonly request: AnalysisRequest } | { readonly id: number; readonly save: ExportFormat }
 
 export interface WorkerResult {
   readonly id: number

@@ -42,7 +42,7 @@ export function listTargetProfiles(stores: readonly StoreProfileList[]): TargetP
     Object.entries(profileKindByType).flatMap(([kind, profileKind]) => {
       const entries = dropRedundantRollups(store.profiles.filter((entry) => entry.kind === profileKind))
       return Array.from(
-        groupBy(entries, ({ unixMs }) => unixMs),
+        Map.groupBy(entries, ({ unixMs }) => unixMs),
         ([unixMs, threadEntries]): TargetProfile => {
           const hasData = threadEntries.some(({ state }) => state === 'finished')
           const durationSeconds = Math.round(Math.max(...threadEntries.map(({ durationMs }) => durationMs)) / 1000)
@@ -95,7 +95,7 @@ export interface GroupReport {
 
 export function groupReports(targets: readonly TargetProfile[]): GroupReport[] {
   return Array.from(
-    groupBy(targets, ({ ts }) => ts),
+    Map.groupBy(targets, ({ ts }) => ts),
     ([ts, group]) => ({
       ts,
       profile_duration_secs: maxDurationSeconds(group),
@@ -134,14 +134,4 @@ export function groupDetailReport(ts: number, targets: readonly TargetProfile[])
 
 function maxDurationSeconds(targets: readonly TargetProfile[]): number {
   return Math.max(0, ...targets.map(({ durationSeconds }) => durationSeconds))
-}
-
-function groupBy<T>(items: readonly T[], keyOf: (item: T) => number): Map<number, T[]> {
-  const groups = new Map<number, T[]>()
-  for (const item of items) {
-    const group = groups.get(keyOf(item))
-    if (group === undefined) groups.set(keyOf(item), [item])
-    else group.push(item)
-  }
-  return groups
 }

@@ -41,7 +41,7 @@ export class LevelTables {
   apply(bytes: Uint8Array, offset: number): number {
     let end = 0
     let fragments: Uint8Array[] = []
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const blockRemainingBytes = logBlockBytes - ((offset + at) % logBlockBytes)
       if (blockRemainingBytes < logHeaderBytes) at += blockRemainingBytes
       if (at + logHeaderBytes > bytes.length) break

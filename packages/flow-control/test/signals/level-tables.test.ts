@@ -43,7 +43,7 @@ it('finds the SST files of each level in the MANIFEST, however the input is chun
     const chunkBytes = 5_003 // A prime, so that chunks end at arbitrary places within records and blocks.
     const pieces = new LevelTables()
     let offset = 0
-    for (let end = 0; end < manifest.length; ) {
+    for (let end = 0; end < manifest.length;) {
       end = Math.min(manifest.length, end + chunkBytes)
       offset = pieces.apply(manifest.subarray(offset, end), offset)
     }

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { GiB } from '@stratakv/core'
 import { type FlowDecision, noLimits, tikvPolicy } from '@stratakv/flow-control'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { treeBacklog } from '../support/observed-engine.ts'
 
@@ -30,8 +30,8 @@ const thresholds = fc
     hardPendingCompactionBytesLimit: 2 ** soft * more,
   }))
 
-it('has valid limits, gives a cause for each change, and lifts every limit when the backlog is gone', () => {
-  fc.assert(
+it('has valid limits, gives a cause for each change, and lifts every limit when the backlog is gone', async () => {
+  await fc.assert(
     fc.property(thresholds, observations, (options, history) => {
       const policy = tikvPolicy(options)
       let now = 0

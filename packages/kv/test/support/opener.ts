@@ -21,7 +21,7 @@ export function bundledKv(): Promise<string> {
     platform: 'node',
     format: 'esm',
     conditions: ['stratakv-source'],
-    target: 'node20.19',
+    target: 'node26',
     logLevel: 'error',
   }).then(() => outfile)
   return bundle

@@ -122,7 +122,7 @@ export class HeatmapBoundaries {
   static decode(bytes: Uint8Array): HeatmapBoundaries {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
     const boundaries: HeatmapBoundary[] = []
-    for (let offset = 4; offset < bytes.length; ) {
+    for (let offset = 4; offset < bytes.length;) {
       const end = offset + boundaryHeaderBytes + view.getUint16(offset + 8, true)
       const key = new Uint8Array(bytes.subarray(offset + boundaryHeaderBytes, end))
       boundaries.push({

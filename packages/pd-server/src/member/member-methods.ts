@@ -103,7 +103,7 @@ const framesCodec: MessageCodec<{ readonly text: string; readonly frames: readon
   decode(bytes, budget) {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
     const frames: Uint8Array[] = []
-    for (let offset = 0; offset < bytes.length; ) {
+    for (let offset = 0; offset < bytes.length;) {
       const end = offset + 4 + view.getUint32(offset, true)
       if (end > bytes.length)
         throw new RangeError(`truncated request: it has ${bytes.length} bytes, but a frame ends at byte ${end}`)

@@ -1,12 +1,6 @@
 /** An HTTP response body. Properties that are `undefined` are omitted, as with Go's `omitempty`. */
 export type Json =
-  | null
-  | boolean
-  | number
-  | bigint
-  | string
-  | readonly Json[]
-  | { readonly [key: string]: Json | undefined }
+  null | boolean | number | bigint | string | readonly Json[] | { readonly [key: string]: Json | undefined }
 
 /**
  * A response body that is already serialized. Used for large responses, which must be serialized in chunks to avoid

@@ -18,7 +18,7 @@ async function runChild(...names: string[]): Promise<unknown> {
       bundle: true,
       platform: 'node',
       format: 'esm',
-      target: 'node20.19',
+      target: 'node26',
       conditions: ['stratakv-source'],
       external: ['@datadog/pprof'],
       logLevel: 'warning',

@@ -25,8 +25,7 @@ const maxLoneFooterBytes = 16 * 1024
  * - `unreadable`: anything else, such as a torn write.
  */
 export type FileTail =
-  | { readonly kind: 'zeros' | 'recycled' | 'unreadable' }
-  | { readonly kind: 'batches'; readonly resumesAt: number }
+  { readonly kind: 'zeros' | 'recycled' | 'unreadable' } | { readonly kind: 'batches'; readonly resumesAt: number }
 
 /** Examines the rest of a file, starting at the `offset` where the scan found no batch. */
 export async function examineTail(deps: LogToolContext, scan: LogFileScan, offset: number): Promise<FileTail> {

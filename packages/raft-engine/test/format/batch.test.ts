@@ -1,6 +1,6 @@
 // @module-tag slow
 import { createKernels } from '@stratakv/wasm'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeBatchHeader } from '../../src/format/batch-header.ts'
 import { batchSignature, LogBatchWriter } from '../../src/format/batch-writer.ts'
@@ -86,9 +86,9 @@ const anyItems = fc
   .filter((items) => items.some(isWritten))
 
 describe('any batch', () => {
-  it('is written as by the reference encoder, and read back', { tags: 'long' }, () => {
+  it('is written as by the reference encoder, and read back', { tags: 'long' }, async () => {
     const writer = writerOf(0)
-    fc.assert(
+    await fc.assert(
       fc.property(anyItems, fc.integer({ min: 1 }), (items, seq) => {
         writer.reset()
         writer.begin()
@@ -111,9 +111,9 @@ describe('any batch', () => {
     )
   })
 
-  it('round-trips with compression, which never makes it longer', () => {
+  it('round-trips with compression, which never makes it longer', async () => {
     const [plain, lz4] = [writerOf(0), writerOf(1)]
-    fc.assert(
+    await fc.assert(
       fc.property(anyItems, (items) => {
         const [uncompressed, compressed] = [plain, lz4].map((writer) => {
           writer.reset()
@@ -128,9 +128,9 @@ describe('any batch', () => {
     )
   })
 
-  it('directly follows the previously sealed batch', () => {
+  it('directly follows the previously sealed batch', async () => {
     const writer = writerOf(64)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyItems, { minLength: 1, maxLength: 6 }), (batches) => {
         writer.reset()
         const sealed = batches.map((items) => {

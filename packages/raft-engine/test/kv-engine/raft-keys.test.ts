@@ -1,5 +1,5 @@
 import { compareBytes, equalBytes } from '@stratakv/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   decodeFirstIndex,
@@ -16,8 +16,8 @@ import {
 const id = fc.oneof(fc.maxSafeNat(), fc.constantFrom(0, 1, 2 ** 32 - 1, 2 ** 32, Number.MAX_SAFE_INTEGER))
 const name = fc.uint8Array({ minLength: 1, maxLength: 12 })
 
-it('round-trip and stay within the bounds', () => {
-  fc.assert(
+it('round-trip and stay within the bounds', async () => {
+  await fc.assert(
     fc.property(id, id, name, (regionId, index, key) => {
       expect(decodeKey(entryKey(regionId, index))).toEqual({ kind: 'entry', regionId, index })
       expect(decodeKey(valueKey(regionId, key))).toEqual({ kind: 'value', regionId, key })
@@ -31,8 +31,8 @@ it('round-trip and stay within the bounds', () => {
   )
 })
 
-it('order by region, then entries by index, then all else', () => {
-  fc.assert(
+it('order by region, then entries by index, then all else', async () => {
+  await fc.assert(
     fc.property(id, id, id, id, name, (region, otherRegion, index, otherIndex, key) => {
       const sign = (left: number, right: number) => Math.sign(left - right)
       const order = Math.sign(compareBytes(entryKey(region, index), entryKey(otherRegion, otherIndex)))
@@ -44,13 +44,13 @@ it('order by region, then entries by index, then all else', () => {
   )
 })
 
-it('decode from arbitrary bytes to a key with the same encoding, or as foreign', () => {
+it('decode from arbitrary bytes to a key with the same encoding, or as foreign', async () => {
   const prefixed = fc
     .tuple(fc.constantFrom(1, 2, 3, 0x80, 0x81), fc.uint8Array({ maxLength: 20 }))
     // "R" has its own key, so it is foreign under the suffix of ordinary values.
     .chain(([suffix, rest]) => fc.constantFrom([suffix, rest] as const, [suffix, Uint8Array.of(0x52)] as const))
     .map(([suffix, rest]) => Uint8Array.of(1, 2, 0, 0, 0, 0, 0, 0, 0, 7, suffix, ...rest))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(prefixed, fc.uint8Array({ maxLength: 24 })), (bytes) => {
       const inBounds = compareBytes(raftKeysStart, bytes) <= 0 && compareBytes(bytes, raftKeysEnd) < 0
       fc.pre(inBounds)

@@ -146,7 +146,7 @@ export class RaftLog {
 
   /** Calls `visit` for each entry of `[from, to)` until it returns false. Reads about `pageBytes` bytes at a time. */
   scan(from: LogIndex, to: LogIndex, pageBytes: number, visit: (entry: Entry) => boolean): void {
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const page = this.slice(at, to, pageBytes)
       for (const entry of page) if (!visit(entry)) return
       at += page.length

@@ -116,7 +116,7 @@ export class ReplicationFlow implements ApplyPacer, SnapshotWriter {
       // The batch waits for the limiter, but no longer than twice its size takes at the current rate. Entries share the
       // limiter, and could otherwise keep it waiting for ever.
       this.charge(bytes)
-      for (let leftBytes = 2 * bytes; leftBytes > 0 && this.waitMs > 0; ) {
+      for (let leftBytes = 2 * bytes; leftBytes > 0 && this.waitMs > 0;) {
         const { waitMs } = this
         await sleep(clock, waitMs)
         leftBytes -= (this.#limiter.bytesPerSecond * waitMs) / 1000

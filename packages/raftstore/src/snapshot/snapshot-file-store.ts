@@ -104,7 +104,7 @@ export class SnapshotFileStore {
     try {
       file = await this.#fileSystem.open(this.#pathOf(key), 'read')
       const checker = createChecker(region)
-      for (let offset = 0; !checker.isComplete; ) {
+      for (let offset = 0; !checker.isComplete;) {
         const length = new DataView((await readExactly(file, offset, lengthPrefixBytes)).buffer).getUint32(0, true)
         const size = await file.sizeBytes()
         if (offset + lengthPrefixBytes + length > size)

@@ -124,7 +124,7 @@ describe('the regions of a store get new leaders', () => {
     await start()
     const { engine } = on(1).engines
     const write = engine.write.bind(engine)
-    const { promise: recovered, resolve: recover } = withResolvers()
+    const { promise: recovered, resolve: recover } = Promise.withResolvers<void>()
     engine.write = (...args) => recovered.then(() => write(...args))
     await keepWriting(2.5 * failureTimeoutMs)
     expect(leadersOutsideStore1()).toBe(0)
@@ -333,11 +333,3 @@ describe('a lease ends before another leader is elected', () => {
     expect(hasLease()).toBe(false)
   })
 })
-
-function withResolvers() {
-  let resolve = () => {}
-  const promise = new Promise<void>((done) => {
-    resolve = done
-  })
-  return { promise, resolve }
-}

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 /** A parameter type for property tests. It shares no code with the validation under test. */
 export interface ArgumentType {

@@ -183,7 +183,7 @@ export class GarbageCollector {
   async #deleteGarbage(strategy: GcStrategy, region: Region, keys: readonly Uint8Array[]): Promise<number> {
     const { maxWriteBytes, sliceMs } = this.#options
     let deletedCount = 0
-    for (let processedCount = 0; processedCount < keys.length; ) {
+    for (let processedCount = 0; processedCount < keys.length;) {
       const command = strategy.remove({ regionId: region.id, keys: keys.slice(processedCount), maxWriteBytes, sliceMs })
       const outcome = await this.#deps.storage.execute(command, { signal: this.#signal })
       processedCount += outcome.completedCount

@@ -111,7 +111,7 @@ export class TtlChecker {
     try {
       for (const { cf, scanned } of this.#progress) {
         const strategy = ttlGcStrategy(apiVersion, clock, cf)
-        for (let from: Uint8Array | undefined = emptyBytes; from !== undefined; ) {
+        for (let from: Uint8Array | undefined = emptyBytes; from !== undefined;) {
           const batch = await this.#collector.collect(strategy, { start: from, end: emptyBytes }, scanned)
           deletedCount += batch.deletedCount
           this.#expiredCounter.add(batch.deletedCount)

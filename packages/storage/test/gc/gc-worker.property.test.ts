@@ -198,7 +198,7 @@ describe('garbage collection', () => {
     const safePoint = await resolveLocksBefore(storage, oracle, random.fork('cleaner'))
     const before = await visible(kv, oracle, safePoint)
     let deathCount = 0
-    for (let lives = true; lives; ) {
+    for (let lives = true; lives;) {
       // Each worker gets one write further, or does not quite finish it.
       const store = new CollectingStore(crashingKv(kv, 1, randomBelow(random, 2) === 0), oracle)
       await store.collect(safePoint)

@@ -9,7 +9,7 @@ import {
   ServerIsBusyError,
   type Timestamp,
 } from '@stratakv/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { defaultGarbageCollectorOptions, GarbageCollector } from '../../src/gc/garbage-collector.ts'
 import { GcWorker } from '../../src/gc/gc-worker.ts'
@@ -81,7 +81,7 @@ it('scans each of many regions once, without listing all of them for each', asyn
   }
   const collector = new GarbageCollector(deps, defaultGarbageCollectorOptions, new AbortController().signal)
   const scanned = new ScannedRanges()
-  for (let start: Uint8Array | undefined = emptyBytes; start !== undefined; )
+  for (let start: Uint8Array | undefined = emptyBytes; start !== undefined;)
     start = (await collector.collect({ ...txnGcStrategy(1n), find }, { start, end: emptyBytes }, scanned)).next
   expect(scannedIds).toEqual(regions.map(({ id }) => id))
   expect(listCount).toBeLessThan(40)
@@ -135,13 +135,13 @@ describe.each(['TTL check', 'GC'] as const)('%s', (job) => {
   })
 })
 
-it('finds the first unscanned keys as a set of keys does', () => {
+it('finds the first unscanned keys as a set of keys does', async () => {
   const keyCount = 12
   const bound = fc.integer({ min: 0, max: keyCount })
   const span = fc.tuple(bound, bound).filter(([start, end]) => start < end)
   const toKey = (index: number) => (index % keyCount === 0 ? new Uint8Array() : Uint8Array.of(index))
   const toRange = ([start, end]: [number, number]) => ({ start: toKey(start), end: toKey(end) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(span, { maxLength: 5 }), span, span, (done, led, within) => {
       const scanned = new ScannedRanges()
       for (const range of done) scanned.add(toRange(range))

@@ -122,7 +122,7 @@ export class MachineDirectory {
     const directory = new MachineDirectory(config, logger, await lockDirectory(fs, path))
     try {
       // A new directory is durable only once its parent is synced.
-      for (let each = resolve(path); each.startsWith(resolve(created ?? path)) && each !== resolve(each, '..'); ) {
+      for (let each = resolve(path); each.startsWith(resolve(created ?? path)) && each !== resolve(each, '..');) {
         each = resolve(each, '..')
         await syncDirectory(each)
       }

@@ -11,7 +11,7 @@ export const topHelp = 'Tab or 1-4: stores, commands, regions, keyspaces   < >: 
  */
 export function parseKeys(text: string): string[] {
   const keys: string[] = []
-  for (let offset = 0; offset < text.length; ) {
+  for (let offset = 0; offset < text.length;) {
     const length = text.startsWith('\u001b[', offset) ? 3 : 1
     keys.push(text.slice(offset, offset + length))
     offset += length
