@@ -334,6 +334,8 @@ function nativeOptions(settings: Settings): NonNullable<Parameters<NativeColumnF
     parallelismThreads: settings.maxBackgroundJobs,
     maxOpenFiles: settings.maxOpenFiles,
     bloomFilterBitsPerKey: settings.bloomFilterBitsPerKey,
+    // Values of this size go into blob files, which compactions rarely rewrite.
+    minBlobSize: 2048,
     // RocksDB crashes if it cannot create the next info log, because the directory is gone or the disk is full. So the log
     // is rotated only when the database opens, and has only warnings and errors.
     maxLogFileSize: 0,
