@@ -138,7 +138,10 @@ describe('TLS on the shared port', () => {
     const { server, address } = await serve()
     const rpc = channel({ caPath: ca })
     expect(await rpc.unary(address, get, message)).toEqual(Buffer.from(message))
-    const client = new Client(address, credentials.createSsl(Buffer.from(authority.cert)))
+    // grpc-js would send the IP address as the server name, which Node rejects.
+    const client = new Client(address, credentials.createSsl(Buffer.from(authority.cert)), {
+      'grpc.ssl_target_name_override': 'localhost',
+    })
     undo.push(() => client.close())
     const response = await new Promise((resolve, reject) =>
       client.makeUnaryRequest(
