@@ -9,8 +9,6 @@ const root = join(import.meta.dirname, '..')
 const { packages } = await import(join(root, 'tools/site/pages.mjs'))
 const { readmeExample } = await import(join(root, 'tools/packages/readme-example.mjs'))
 const loader = new URL('run-typescript.mjs', import.meta.url).href
-/** Unlike importing the loader, this also registers it in worker threads. */
-const register = `data:text/javascript,${encodeURIComponent(`(await import('node:module')).register("${loader}")`)}`
 
 /** Each public package that can be imported, with its entry points and the first example of its README. */
 const libraries = (packages as { name: string; directory: string; internal?: boolean }[]).flatMap(
@@ -30,7 +28,7 @@ function run(files: Record<string, string>, timeout = 300_000) {
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   for (const [name, code] of Object.entries(files)) writeFileSync(join(cwd, name), code)
 
-  const args = ['--conditions=stratakv-source', '--import', register, 'main.mjs']
+  const args = ['--conditions=stratakv-source', '--import', loader, 'main.mjs']
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8', timeout })
   return { status, output: stdout + stderr }
 }

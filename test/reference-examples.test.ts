@@ -27,8 +27,6 @@ const mainEntryPoints = {
 
 const root = join(import.meta.dirname, '..')
 const loader = new URL('run-typescript.mjs', import.meta.url).href
-/** Unlike importing the loader, this also registers it in the worker threads of an example. */
-const register = `data:text/javascript,${encodeURIComponent(`(await import('node:module')).register("${loader}")`)}`
 let directory: string
 const fileOf = (index: number) => join(directory, `${commentExamples[index]!.path.replaceAll(/\W/g, '-')}-${index}.ts`)
 
@@ -60,6 +58,6 @@ for (const [index, { path, code }] of commentExamples.entries()) {
     expect(code, 'an example is a complete program in a ts code block').toContain("from '@stratakv/")
     const cwd = mkdtempSync(join(tmpdir(), 'example-'))
     onTestFinished(() => rmSync(cwd, { recursive: true }))
-    expectSuccess(['--conditions=stratakv-source', '--import', register, fileOf(index)], cwd)
+    expectSuccess(['--conditions=stratakv-source', '--import', loader, fileOf(index)], cwd)
   })
 }

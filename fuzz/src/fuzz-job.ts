@@ -28,8 +28,8 @@ const hangTimeoutMs = 20_000
 const maxHeapMegabytes = 512
 
 /** Workers do not inherit the loader that runs TypeScript. */
-const workerScript = `require('node:module').register(${JSON.stringify(import.meta.resolve('../../test/run-typescript.mjs'))})
-import(${JSON.stringify(import.meta.resolve('./fuzz-worker.ts'))})`
+const workerScript = `import(${JSON.stringify(import.meta.resolve('../../test/run-typescript.mjs'))})
+  .then(() => import(${JSON.stringify(import.meta.resolve('./fuzz-worker.ts'))}))`
 
 /** Runs one target in a thread of its own, which is terminated when it hangs or runs out of memory. Never rejects. */
 export function runTarget(

@@ -2,16 +2,13 @@
  * Loaded into the runner and all nodes with `node --import`. It changes their bundles as they are loaded, to plant the
  * bug that CHAOS_BUG names.
  */
-import { type LoadHook, register } from 'node:module'
-import { isMainThread } from 'node:worker_threads'
+import { type LoadHookSync, registerHooks } from 'node:module'
 import { applyChange, plantedBugs } from './planted-bugs.ts'
-
-if (isMainThread) register(import.meta.url)
 
 const { changes } = plantedBugs.find(({ name }) => name === process.env.CHAOS_BUG)!
 
-export const load: LoadHook = async (url, context, nextLoad) => {
-  const loaded = await nextLoad(url, context)
+const load: LoadHookSync = (url, context, nextLoad) => {
+  const loaded = nextLoad(url, context)
   const [, packageName] = /\/packages\/([\w-]+)\/dist\/.*\.js$/.exec(url) ?? []
   if (packageName === undefined) return loaded
   const source = `${loaded.source}`
@@ -21,3 +18,5 @@ export const load: LoadHook = async (url, context, nextLoad) => {
     : changes.filter(({ file, find }) => file.startsWith(`${packageName}/`) && source.includes(find))
   return { ...loaded, source: applicable.reduce(applyChange, source) }
 }
+
+registerHooks({ load })

@@ -22,11 +22,9 @@ if (isMainThread) {
     process.exit(0)
   }
   for (let round = 0; round < 2; round++) {
-    // The loaders must be registered again, because a worker does not inherit them.
-    const loader = `import { register } from 'node:module'; register(${JSON.stringify(loaderUrl)})`
     const worker = new Worker(new URL(import.meta.url), {
       workerData: { backend, path: `${directory}/${round}` },
-      execArgv: ['--conditions=stratakv-source', '--import', `data:text/javascript,${encodeURIComponent(loader)}`],
+      execArgv: ['--conditions=stratakv-source', '--import', loaderUrl],
     })
     await new Promise((resolve) => worker.once('message', resolve))
     await worker.terminate()
