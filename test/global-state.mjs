@@ -24,6 +24,8 @@ export function globalState() {
       state.set(`${name}.${String(key)}`, get ?? value)
     }
   }
+  // The listeners are compared one event at a time.
+  state.delete('process._eventsCount')
   for (const event of process.eventNames()) state.set(`listeners of ${String(event)}`, process.listenerCount(event))
   return state
 }
