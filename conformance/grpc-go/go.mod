@@ -1,15 +1,15 @@
 module stratakv/conformance/grpc-go
 
-go 1.26.0
+go 1.27
 
 require (
-	golang.org/x/net v0.62.0
-	google.golang.org/grpc v1.83.2
+	golang.org/x/net v0.65.0
+	google.golang.org/grpc v1.86.0
 )
 
 require (
-	golang.org/x/sys v0.49.0 // indirect
-	golang.org/x/text v0.43.0 // indirect
-	google.golang.org/genproto/googleapis/rpc v0.0.0-20260526163538-3dc84a4a5aaa // indirect
-	google.golang.org/protobuf v1.36.11 // indirect
+	golang.org/x/sys v0.51.0 // indirect
+	golang.org/x/text v0.45.0 // indirect
+	google.golang.org/genproto/googleapis/rpc v0.0.0-20260921155816-b14227669459 // indirect
+	google.golang.org/protobuf v1.36.12 // indirect
 )

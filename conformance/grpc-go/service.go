@@ -87,7 +87,7 @@ func (s service) stream(stream grpc.ServerStream, serverStreams bool) error {
 			s.report("aborted")
 			return err
 		}
-		for _, command := range strings.Split(commands, ",") {
+		for command := range strings.SplitSeq(commands, ",") {
 			var err error
 			switch command {
 			case "end":

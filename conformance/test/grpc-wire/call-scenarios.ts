@@ -29,10 +29,27 @@ function leftOpen(name: string, method: string, data: Buffer[], headers?: Header
   }
 }
 
+/** Sends a request, and half-closes only after the server has had time to respond. */
+function closedLate(command: string, method: string): Scenario {
+  return {
+    name: `${method}: ${command}, with a late half-close`,
+    async run(client) {
+      const id = client.open(method)
+      client.write(id, message(command))
+      await client.settle()
+      client.halfClose(id)
+      await client.closed(id)
+    },
+  }
+}
+
 const both: (...args: Parameters<typeof leftOpen>) => Scenario[] = (...args) => [halfClosed(...args), leftOpen(...args)]
 
 const statuses: Scenario[] = [
-  ...['echo', 'fail'].flatMap((command) => both(command, 'Unary', [message(command)])),
+  ...['echo', 'fail'].flatMap((command) => [
+    halfClosed(command, 'Unary', [message(command)]),
+    closedLate(command, 'Unary'),
+  ]),
   halfClosed('throw', 'Unary', [message('throw')]),
   ...['end', 'echo,echo,end', 'fail', 'echo,fail'].flatMap((commands) => [
     halfClosed(commands, 'ServerStream', [message(commands)]),
@@ -43,16 +60,7 @@ const statuses: Scenario[] = [
   halfClosed('two requests', 'ClientStream', [message(''), message('')]),
   halfClosed('two requests', 'Bidi', [echo, echo]),
   leftOpen('echo,throw', 'Bidi', [message('echo,throw')]),
-  {
-    name: 'ServerStream: a half-close that comes late',
-    async run(client) {
-      const id = client.open('ServerStream')
-      client.write(id, message('fail'))
-      await client.settle()
-      client.halfClose(id)
-      await client.closed(id)
-    },
-  },
+  closedLate('fail', 'ServerStream'),
   {
     name: 'Bidi: a status behind data that waits for flow control',
     async run(client) {

@@ -13,7 +13,7 @@ const echo = [headers, '1 DATA |echo']
 const twoGoAways = [goAway('NO_ERROR', 2 ** 31 - 1), 'PING', goAway('NO_ERROR')]
 const [ok, unknown, deadlineExceeded, aborted, internal, unavailable] = [0, 2, 4, 10, 13, 14]
 
-const unknownOrInternal: Difference = { grpcGo: [statusOnly(unknown)], ours: [statusOnly(internal)] }
+const resetAfter = (...frames: string[]): Difference => ({ grpcGo: frames, ours: [...frames, reset('NO_ERROR')] })
 const connectionError = (code: string, lastStreamId = 1): Difference => ({
   grpcGo: [...echo, 'disconnected'],
   ours: [...echo, goAway(code, lastStreamId), 'disconnected'],
@@ -24,7 +24,7 @@ const streamError = (code: string): Difference => ({ ...connectionError(code), g
 export const differences: Readonly<Record<string, Difference>> = {
   // Deliberate. An exception is a bug, whose counterpart in Go is a panic that ends the process. UNKNOWN is reserved for
   // a write whose outcome is undetermined. To gRPC libraries, both are final statuses that they pass to the caller.
-  'Unary: throw': unknownOrInternal,
+  'Unary: throw': { grpcGo: [statusOnly(unknown)], ours: [statusOnly(internal)] },
   'Bidi: echo,throw, without a half-close': {
     grpcGo: [...echo, trailers(unknown), reset('NO_ERROR')],
     ours: [...echo, trailers(internal), reset('NO_ERROR')],
@@ -32,25 +32,11 @@ export const differences: Readonly<Record<string, Difference>> = {
   // Deliberate. Only a handler with a bug does this, and clients turn OK without a response into an error themselves.
   'ClientStream: no response': { grpcGo: [statusOnly(ok)], ours: [statusOnly(internal)] },
 
-  // Deliberate. grpc-go accepts, misreports or never ends these malformed requests, which no gRPC library sends. We
-  // reject them all as grpc-go rejects the same requests to a server-streaming method.
-  'Unary: no request': unknownOrInternal,
-  'Unary: a half-close in a prefix': unknownOrInternal,
-  'Unary: a half-close in a message': unknownOrInternal,
-  'Unary: headers that end the stream': { grpcGo: [], ours: [statusOnly(internal)] },
-  'Unary: two requests': { grpcGo: [headers, '1 DATA |', trailers(ok)], ours: [statusOnly(internal)] },
-  'ClientStream: a half-close in a prefix': {
-    grpcGo: [headers, '1 DATA |done', trailers(ok)],
-    ours: [statusOnly(internal)],
-  },
-  'Bidi: a half-close in a prefix': { grpcGo: [statusOnly(ok)], ours: [statusOnly(internal)] },
-
   // Deliberate. grpc-go waits for the half-close before it runs the handler. Libraries half-close right after the
   // request, and these frames are those of any bidirectional stream that ends early.
-  'ServerStream: a half-close that comes late': {
-    grpcGo: [statusOnly(aborted)],
-    ours: [statusOnly(aborted), reset('NO_ERROR')],
-  },
+  'Unary: echo, with a late half-close': resetAfter(...echo, trailers(ok)),
+  'Unary: fail, with a late half-close': resetAfter(statusOnly(aborted)),
+  'ServerStream: fail, with a late half-close': resetAfter(statusOnly(aborted)),
 
   // Deliberate. A client's own timer normally fires first. Otherwise, the status is DEADLINE_EXCEEDED in every library,
   // whereas our client, tonic and grpc-java take the reset for CANCELLED. The stream closes in both cases.
