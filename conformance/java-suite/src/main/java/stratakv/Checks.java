@@ -30,14 +30,8 @@ final class Checks {
     }
   }
 
-  private final ExecutorService threads =
-      Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "check");
-            // A check that hangs is left behind; it must not keep the program alive.
-            thread.setDaemon(true);
-            return thread;
-          });
+  // A check that hangs is left behind; it must not keep the program alive.
+  private final ExecutorService threads = Executors.newCachedThreadPool(Thread.ofPlatform().name("check").daemon().factory());
   private int failedCount;
   private int passedCount;
 
@@ -54,9 +48,9 @@ final class Checks {
       System.out.println("pass " + name);
     } catch (ExecutionException e) {
       fail(name, e.getCause() instanceof Failed failed ? failed.getMessage() : formatCauses(e.getCause()));
-    } catch (TimeoutException e) {
+    } catch (TimeoutException _) {
       fail(name, "timed out after " + CHECK_TIMEOUT_SECONDS + " s");
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       fail(name, "interrupted");
     }

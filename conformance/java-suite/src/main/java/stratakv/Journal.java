@@ -95,7 +95,7 @@ final class Journal {
                 : String.format("journal/unique/%03d/%08d", caller, number);
         try {
           target.put(key, contentOf(key, number));
-        } catch (Exception e) {
+        } catch (Exception _) {
           failed.incrementAndGet();
           latest += overwrites ? 1 : 0;
           continue;

@@ -83,7 +83,7 @@ final class Operations {
     try {
       raw.compareAndSet(args.get(0), Optional.of(args.get(1)).filter(previous -> !previous.isEmpty()), args.get(2));
       return "ok\ttrue";
-    } catch (RawCASConflictException e) {
+    } catch (RawCASConflictException _) {
       return "ok\tfalse";
     } catch (RuntimeException e) {
       return "unknown\t" + describe(e);
@@ -105,10 +105,10 @@ final class Operations {
         writes.add(new BytePairWrapper(key.getBytes(UTF_8), value.getBytes(UTF_8)));
       }
     }
-    byte[] primary = writes.get(0).getKey();
+    byte[] primary = writes.getFirst().getKey();
     List<BytePairWrapper> secondaries = writes.subList(1, writes.size());
     try (TwoPhaseCommitter committer = new TwoPhaseCommitter(session, startTs, LOCK_MS)) {
-      committer.prewritePrimaryKey(backOffer(), primary, writes.get(0).getValue());
+      committer.prewritePrimaryKey(backOffer(), primary, writes.getFirst().getValue());
       committer.prewriteSecondaryKeys(primary, secondaries.iterator(), BACK_OFF_MS);
       long commitTs = session.getTimestamp().getVersion();
       try {

@@ -306,7 +306,7 @@ final class RawApi {
             try {
               client.compareAndSet(name, Optional.of(value(step)), value(step + 1));
               wins.add(step);
-            } catch (RawCASConflictException e) {
+            } catch (RawCASConflictException _) {
               // Another caller won this step.
             }
           }

@@ -94,8 +94,8 @@ final class TxnApi {
     }
 
     void prewrite() {
-      byte[] primary = pairs.get(0).key().toByteArray();
-      committer.prewritePrimaryKey(backOffer(), primary, pairs.get(0).value().toByteArray());
+      byte[] primary = pairs.getFirst().key().toByteArray();
+      committer.prewritePrimaryKey(backOffer(), primary, pairs.getFirst().value().toByteArray());
       if (pairs.size() > 1) {
         Stream<BytePairWrapper> secondaries =
             pairs.stream()
@@ -107,7 +107,7 @@ final class TxnApi {
 
     long commitPrimary() {
       long commitTs = now();
-      committer.commitPrimaryKey(backOffer(), pairs.get(0).key().toByteArray(), commitTs);
+      committer.commitPrimaryKey(backOffer(), pairs.getFirst().key().toByteArray(), commitTs);
       return commitTs;
     }
 
