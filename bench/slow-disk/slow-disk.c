@@ -38,26 +38,26 @@ struct sync_hang {
   _Atomic uint64_t blocked_count;
 };
 
-static const int64_t second_ns = 1000000000;
+static constexpr int64_t second_ns = 1'000'000'000;
 
 static struct disk_model fixed_model;
 static struct disk_model *model = &fixed_model;
 static int64_t table_bytes_per_second;
 static int64_t disk_bytes;
 
-/* NULL unless their files are set. */
+/* nullptr unless their files are set. */
 static _Atomic uint64_t *sync_count;
 static _Atomic uint64_t *read_delay_us;
 static struct sync_hang *hang;
 
-/* Maps the file that the environment variable names. Returns NULL if there is none. */
+/* Maps the file that the environment variable names. Returns nullptr if there is none. */
 static void *map_file(const char *variable, size_t size) {
   const char *path = getenv(variable);
   int fd = path ? open(path, O_RDWR | O_CREAT, 0644) : -1;
-  if (fd < 0) return NULL;
-  void *shared = ftruncate(fd, (off_t)size) == 0 ? mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0) : MAP_FAILED;
+  if (fd < 0) return nullptr;
+  void *shared = ftruncate(fd, (off_t)size) == 0 ? mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0) : MAP_FAILED;
   close(fd);
-  return shared == MAP_FAILED ? NULL : shared;
+  return shared == MAP_FAILED ? nullptr : shared;
 }
 
 static int64_t number_in(const char *variable) {
@@ -65,7 +65,7 @@ static int64_t number_in(const char *variable) {
   return text ? atoll(text) : 0;
 }
 
-__attribute__((constructor)) static void read_environment(void) {
+[[gnu::constructor]] static void read_environment() {
   fixed_model.sync_delay_us = number_in("STRATA_SYNC_DELAY_US");
   fixed_model.write_bytes_per_second = number_in("STRATA_WRITE_BYTES_PER_SECOND");
   table_bytes_per_second = number_in("STRATA_TABLE_BYTES_PER_SECOND");
@@ -78,7 +78,7 @@ __attribute__((constructor)) static void read_environment(void) {
   hang = map_file("STRATA_SYNC_HANG_FILE", sizeof *hang);
 }
 
-static int64_t now_ns(void) {
+static int64_t now_ns() {
   struct timespec time;
   clock_gettime(CLOCK_MONOTONIC, &time);
   return time.tv_sec * second_ns + time.tv_nsec;
@@ -86,12 +86,12 @@ static int64_t now_ns(void) {
 
 static void sleep_until(int64_t ns) {
   struct timespec time = {ns / second_ns, ns % second_ns};
-  while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, NULL) != 0) {
+  while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, nullptr) != 0) {
   }
 }
 
-/* Returns 0 if `fd` is not a file on a disk, but a socket, a pipe or a device. */
-static int get_path(int fd, char path[static PATH_MAX]) {
+/* Returns false if `fd` is not a file on a disk, but a socket, a pipe or a device. */
+static bool get_path(int fd, char path[static PATH_MAX]) {
   char link[32];
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
   ssize_t length = readlink(link, path, PATH_MAX - 1);
@@ -114,11 +114,11 @@ static _Atomic int64_t writes_done_ns;
 static _Atomic int64_t table_writes_done_ns;
 
 /* Burst allowance after a pause, like a disk's queue. */
-static const int64_t burst_ns = 100000000;
+static constexpr int64_t burst_ns = 100'000'000;
 
 /* A writer may be ahead of the limit by this much before it sleeps. Sleeping for each SST block would cost more CPU time than
  * compaction itself. */
-static const int64_t max_lead_ns = 5000000;
+static constexpr int64_t max_lead_ns = 5'000'000;
 
 /* Only the thread that writes a table waits for it. */
 static void throttle_table_write(size_t bytes) {
@@ -129,7 +129,7 @@ static void throttle_table_write(size_t bytes) {
 
 static void before_write(int fd, size_t bytes) {
   /* Tiny writes are not worth the check. */
-  int may_be_table = table_bytes_per_second > 0 && bytes >= 512;
+  bool may_be_table = table_bytes_per_second > 0 && bytes >= 512;
   int64_t write_bytes_per_second = model->write_bytes_per_second;
   char path[PATH_MAX];
   if (!(may_be_table || write_bytes_per_second > 0) || !get_path(fd, path)) return;
@@ -138,7 +138,7 @@ static void before_write(int fd, size_t bytes) {
   if (may_be_table && (fnmatch("*.sst", path, 0) == 0 || fnmatch("*.blob", path, 0) == 0)) throttle_table_write(bytes);
 }
 
-static void before_sync(void) {
+static void before_sync() {
   if (sync_count) atomic_fetch_add(sync_count, 1);
   if (hang && hang->is_on) {
     atomic_fetch_add(&hang->blocked_count, 1);

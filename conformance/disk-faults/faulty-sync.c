@@ -12,18 +12,18 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define POLL_MS 10
+static constexpr int poll_ms = 10;
 
 static int faulty_sync(long call, int file) {
   const char *path = getenv("CHAOS_SYNC_FILE");
-  int control = path == NULL ? -1 : open(path, O_RDWR | O_APPEND | O_CLOEXEC);
+  int control = path == nullptr ? -1 : open(path, O_RDWR | O_APPEND | O_CLOEXEC);
   int delay_ms = 0, error = 0;
   if (control >= 0) {
     char text[32] = "";
     if (read(control, text, sizeof text - 1) > 0 && write(control, ".", 1) == 1) sscanf(text, "%d %d", &delay_ms, &error);
     close(control);
   }
-  for (; delay_ms > 0 && access(path, F_OK) == 0; delay_ms -= POLL_MS) usleep(POLL_MS * 1000);
+  for (; delay_ms > 0 && access(path, F_OK) == 0; delay_ms -= poll_ms) usleep(poll_ms * 1000);
   if (error == 0) return syscall(call, file);
   errno = error;
   return -1;

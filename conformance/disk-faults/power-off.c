@@ -13,16 +13,17 @@
 #include <unistd.h>
 
 /* EXT4_IOC_SHUTDOWN and EXT4_GOING_FLAGS_NOLOGFLUSH, which older kernel headers do not export. */
-#define SHUTDOWN_REQUEST _IOR('X', 125, uint32_t)
-#define NO_LOG_FLUSH 2
-#define PAGE_BYTES 4096
+static constexpr unsigned long shutdown_request = _IOR('X', 125, uint32_t);
+static constexpr uint32_t no_log_flush = 2;
+
+static constexpr off_t page_bytes = 4096;
 
 static void write_back_some_pages(const char *path) {
   int file = open(path, O_RDONLY);
   if (file < 0) return;
-  for (off_t page = lseek(file, 0, SEEK_END) / PAGE_BYTES; page >= 0; page--) {
+  for (off_t page = lseek(file, 0, SEEK_END) / page_bytes; page >= 0; page--) {
     if (random() % 2 == 0) continue;
-    sync_file_range(file, page * PAGE_BYTES, PAGE_BYTES, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
+    sync_file_range(file, page * page_bytes, page_bytes, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
   }
   close(file);
 }
@@ -31,8 +32,8 @@ int main(int count, char **arguments) {
   if (count < 2) return 2;
   srandom(getpid());
   for (int index = 2; index < count; index++) write_back_some_pages(arguments[index]);
-  uint32_t flags = NO_LOG_FLUSH;
-  if (ioctl(open(arguments[1], O_RDONLY), SHUTDOWN_REQUEST, &flags) == 0) return 0;
+  uint32_t flags = no_log_flush;
+  if (ioctl(open(arguments[1], O_RDONLY), shutdown_request, &flags) == 0) return 0;
   perror(arguments[1]);
   return 1;
 }

@@ -15,7 +15,9 @@ export function buildDiskFault(
   if (process.platform !== 'linux') return { missing: 'needs Linux' }
   const [source, path] = [join(import.meta.dirname, '..', 'disk-faults', `${name}.c`), join(directory, name)]
   const flags = name === 'faulty-sync' ? ['-shared', '-fPIC'] : []
-  const { error, status, stderr } = spawnSync('cc', ['-O1', ...flags, '-o', path, source], { encoding: 'utf8' })
+  const { error, status, stderr } = spawnSync('cc', ['-std=c23', '-O1', ...flags, '-o', path, source], {
+    encoding: 'utf8',
+  })
   if (error !== undefined) return { missing: 'needs a C compiler, cc' }
   if (status !== 0) throw new ProgramFailedError('cc', stderr)
   return { path }

@@ -55,7 +55,7 @@ export interface SlowDisk {
 export async function buildSlowDisk(directory: string): Promise<SlowDisk | undefined> {
   if (process.platform !== 'linux' || !(await hasCommand('cc', '--version'))) return undefined
   const library = join(directory, 'slow-disk.so')
-  await runCommand('cc', ['-O2', '-shared', '-fPIC', '-o', library, sourcePath], directory)
+  await runCommand('cc', ['-std=c23', '-O2', '-shared', '-fPIC', '-o', library, sourcePath], directory)
   const shareNumbers = (count: number) => {
     const file = join(mkdtempSync(join(directory, 'shared-')), 'numbers')
     writeFileSync(file, new BigUint64Array(count))
