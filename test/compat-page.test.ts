@@ -66,8 +66,10 @@ describe('docs/compat.md', () => {
         .map((path) => readFileSync(path, 'utf8'))
     const [goMods, cargoLocks, poms] = ['go.mod', 'Cargo.lock', 'pom.xml'].map(pinsIn)
     const isPinned = (client: string, version: string): boolean => {
-      if (/python/i.test(client))
-        return pinsIn('requirements.txt').some((pins) => pins.includes(`${client.split(' ')[0]}==${version}\n`))
+      if (/python/i.test(client)) {
+        const [name] = client.split(' ')
+        return pinsIn(`requirements-${name}.txt`).some((pins) => pins.includes(`${name}==${version}\n`))
+      }
       const [group, artifact] = client.split(':')
       return artifact !== undefined
         ? poms!.some((pom) =>

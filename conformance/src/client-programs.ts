@@ -17,8 +17,10 @@ export type ProgramName =
   | 'rust'
   /** Our test programs, built with client-java. */
   | 'java'
-  /** Our test program for the two Python clients. */
-  | 'python'
+  /** Our test program for the Python clients, in an environment with `tikv-python`. */
+  | 'tikv-python'
+  /** The same program, in an environment with `tikv-client`. */
+  | 'tikv-client'
   /** Our test program, built with the raft-engine crate version that TiKV 6.1 used. */
   | 'raftEngine02'
   /** The same program, built with the latest raft-engine crate. */
@@ -31,7 +33,7 @@ export type ProgramName =
   | 'etcdConcurrency'
 
 /** A toolchain that a suite needs. */
-export type Language = 'go' | 'rust' | 'java' | 'python' | 'raft-engine' | 'etcd'
+export type Language = 'go' | 'rust' | 'java' | 'tikv-python' | 'tikv-client' | 'raft-engine' | 'etcd'
 
 /** An executable, and the arguments that precede the test program's own arguments. */
 export interface ClientProgram {

@@ -16,7 +16,7 @@ import { machineKillSuites } from './machine-kills.ts'
 import { opendalSuite } from './opendal-suite.ts'
 import { pessimisticClusterSuites } from './pessimistic-cluster-suites.ts'
 import { plannedRestartSuites } from './planned-restarts.ts'
-import { pythonSuites, pythonToolchain } from './python-suites.ts'
+import { pythonSuites, pythonToolchains } from './python-suites.ts'
 import { raftEngineSuites } from './raft-engine/suite.ts'
 import { raftEngineToolchain } from './raft-engine-toolchain.ts'
 import { rollingRestartSuites } from './rolling-restarts.ts'
@@ -50,7 +50,7 @@ const toolchains: readonly Toolchain[] = [
   goToolchain,
   rustToolchain,
   javaToolchain,
-  pythonToolchain,
+  ...pythonToolchains,
   raftEngineToolchain,
   etcdToolchain,
 ]

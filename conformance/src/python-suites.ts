@@ -6,8 +6,8 @@ import { ProgramFailedError, runProgram } from './child-program.ts'
 import type { Toolchain } from './client-programs.ts'
 import { runChecks, type Suite, withFreshNode } from './client-suites.ts'
 
-/** `tikv-client` has wheels for this version only. */
-const interpreter = 'python3.11'
+type Client = 'tikv-python' | 'tikv-client'
+
 const timeoutMs = 10 * 60_000
 const guide = new URL('../../docs/guides/tikv-for-development.md', import.meta.url)
 
@@ -17,29 +17,39 @@ async function run(command: string, ...args: string[]): Promise<string> {
   return lines.join('\n')
 }
 
-/** Installs the wheels that `python-suite/requirements.txt` pins into a virtual environment. */
-export const pythonToolchain: Toolchain = {
-  language: 'python',
-  installHint: 'install Python 3.11 with its venv module to run the Python clients',
-  find: () =>
-    run(interpreter, '--version').then(
-      (version) => ({ version }),
-      () => ({ missing: `no ${interpreter} on the PATH` }),
-    ),
-  async build(conformanceDir) {
-    const [environment, sources] = [join(conformanceDir, '.bin', 'python'), join(conformanceDir, 'python-suite')]
-    const command = join(environment, 'bin', 'python')
-    await run(interpreter, '-m', 'venv', environment)
-    await run(command, '-m', 'pip', 'install', '--only-binary', ':all:', '-r', join(sources, 'requirements.txt'))
-    return { python: { command, args: [join(sources, 'checks.py')] } }
-  },
+/** Installs the wheels that `python-suite/requirements-CLIENT.txt` pins into a virtual environment. */
+function pythonToolchain(client: Client, pythonVersion: string): Toolchain {
+  const interpreter = `python${pythonVersion}`
+  return {
+    language: client,
+    installHint: `install Python ${pythonVersion} with its venv module to run ${client}`,
+    find: () =>
+      run(interpreter, '--version').then(
+        (version) => ({ version }),
+        () => ({ missing: `no ${interpreter} on the PATH` }),
+      ),
+    async build(conformanceDir) {
+      const [environment, sources] = [join(conformanceDir, '.bin', client), join(conformanceDir, 'python-suite')]
+      const command = join(environment, 'bin', 'python')
+      const requirements = join(sources, `requirements-${client}.txt`)
+      await run(interpreter, '-m', 'venv', environment)
+      await run(command, '-m', 'pip', 'install', '--only-binary', ':all:', '-r', requirements)
+      return { [client]: { command, args: [join(sources, 'checks.py')] } }
+    },
+  }
 }
 
+export const pythonToolchains: readonly Toolchain[] = [
+  pythonToolchain('tikv-python', '3.15'),
+  // Its latest release, 0.0.4, has wheels for this version only, and no source distribution.
+  pythonToolchain('tikv-client', '3.11'),
+]
+
 /** @param exampleText selects an example of the guide, which runs after the checks */
-function pythonSuite(name: string, mode: 'raw' | 'txn', exampleText?: string): Suite {
+function pythonSuite(name: string, client: Client, mode: 'raw' | 'txn', exampleText?: string): Suite {
   return {
     name,
-    languages: ['python'],
+    languages: [client],
     run: ({ programs, reporter }) =>
       withFreshNode(
         reporter,
@@ -47,7 +57,7 @@ function pythonSuite(name: string, mode: 'raw' | 'txn', exampleText?: string): S
         async ({ pdAddress }) => {
           const keys = ['k100', 'k200'].map((key) => Buffer.from(key))
           await splitRegions(pdAddress, mode === 'raw' ? keys : keys.map((key) => encodeBytes(key)))
-          const python = programs.get('python')
+          const python = programs.get(client)
           await runChecks(reporter, name, python, [name, pdAddress])
           if (exampleText === undefined) return
 
@@ -65,7 +75,7 @@ function pythonSuite(name: string, mode: 'raw' | 'txn', exampleText?: string): S
 }
 
 export const pythonSuites: readonly Suite[] = [
-  pythonSuite('tikv-python', 'raw', 'tikv.RawClient'),
-  pythonSuite('tikv-client-raw', 'raw'),
-  pythonSuite('tikv-client-txn', 'txn', 'TransactionClient'),
+  pythonSuite('tikv-python', 'tikv-python', 'raw', 'tikv.RawClient'),
+  pythonSuite('tikv-client-raw', 'tikv-client', 'raw'),
+  pythonSuite('tikv-client-txn', 'tikv-client', 'txn', 'TransactionClient'),
 ]
