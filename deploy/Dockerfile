@@ -1,5 +1,5 @@
 # In the root of the repository: docker build -f deploy/Dockerfile -t stratakv:local .
-FROM rust:1.95-slim-bookworm AS native
+FROM rust:1.100-slim-bookworm AS native
 WORKDIR /src
 COPY packages/file-io-native/native .
 RUN cargo build --release --locked

@@ -10,7 +10,7 @@ import { rustToolchain } from './rust-toolchain.ts'
  */
 export const raftEngineToolchain: Toolchain = {
   language: 'raft-engine',
-  installHint: 'install Rust 1.87 or newer and a C compiler to test interoperability with the raft-engine crate',
+  installHint: 'install Rust 1.100 or newer and a C compiler to test interoperability with the raft-engine crate',
   async find() {
     const cargo = await rustToolchain.find()
     if ('missing' in cargo) return cargo

@@ -5,7 +5,7 @@ import type { Toolchain } from './client-programs.ts'
 /** The Rust toolchain, which builds the test programs for client-rust. */
 export const rustToolchain: Toolchain = {
   language: 'rust',
-  installHint: 'install Rust 1.91 or newer to run client-rust and OpenDAL',
+  installHint: 'install Rust 1.100 or newer to run client-rust and OpenDAL',
   async find() {
     try {
       const { code, lines } = await runProgram('cargo', ['--version'], 60_000)

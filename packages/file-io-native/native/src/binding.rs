@@ -26,6 +26,7 @@ use crate::uring::{Request, Ring};
 
 /// Version of the JavaScript-facing interface. Increment it here and in native-binding.ts on every change.
 #[napi]
+#[cfg_attr(test, expect(dead_code, reason = "napi registers no exports in a test build"))]
 pub const INTERFACE_VERSION: u32 = 2;
 
 /// Maximum number of calls in flight. JavaScript rejects further ones, so this also bounds all queues of this library.
