@@ -1,6 +1,6 @@
 module stratakv/bench/go-kv
 
-go 1.26
+go 1.27
 
 require (
 	github.com/pingcap/kvproto v0.0.0-20260608025309-50b863799195

@@ -1,6 +1,6 @@
 module stratakv/conformance/go-suite
 
-go 1.26
+go 1.27
 
 require (
 	github.com/pingcap/kvproto v0.0.0-20220705053936-aa9c2d20cd2a

@@ -1,6 +1,6 @@
 module stratakv/conformance/go-tpc
 
-go 1.26.0
+go 1.27
 
 tool github.com/pingcap/go-tpc/cmd/go-tpc
 

@@ -32,7 +32,7 @@ export async function buildGo(moduleDir: string, packagePath: string, outputPath
 export const goToolchain: Toolchain = {
   language: 'go',
   installHint:
-    'install Go 1.26 to run client-go and go-ycsb, and to verify the data that the Rust and Java clients write in the SIGKILL tests',
+    'install Go 1.27 to run client-go and go-ycsb, and to verify the data that the Rust and Java clients write in the SIGKILL tests',
   find: findGo,
   async build(conformanceDir) {
     const build = async (module: string, packagePath: string, name: string): Promise<ClientProgram> => {
@@ -59,7 +59,7 @@ export const goHeadToolchain: Toolchain = {
 /** Builds etcd's programs, which only the etcd suites need. */
 export const etcdToolchain: Toolchain = {
   language: 'etcd',
-  installHint: 'install Go 1.26 to run etcd, etcdctl and the Go client of etcd',
+  installHint: 'install Go 1.27 to run etcd, etcdctl and the Go client of etcd',
   find: findGo,
   async build(conformanceDir) {
     const build = async (packagePath: string, name: string): Promise<ClientProgram> => ({

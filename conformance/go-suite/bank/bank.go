@@ -174,8 +174,7 @@ func (b *bank) transfer(ctx context.Context, rng *rand.Rand) error {
 		change int64
 	}{{key(from), -amount}, {key(to), amount}} {
 		if err := b.add(ctx, txn, step.key, step.change); err != nil {
-			var deadlock *tikverr.ErrDeadlock
-			if errors.As(err, &deadlock) {
+			if _, ok := errors.AsType[*tikverr.ErrDeadlock](err); ok {
 				b.deadlocks.Add(1)
 				return txn.Rollback()
 			}

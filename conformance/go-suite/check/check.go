@@ -54,8 +54,7 @@ func (l *Runner) RunFor(name string, timeout time.Duration, body func(ctx contex
 		// The client ignored its context: the goroutine is leaked and the program continues.
 		err = fmt.Errorf("no response within %s", timeout)
 	}
-	var skipped Skipped
-	if errors.As(err, &skipped) {
+	if skipped, ok := errors.AsType[Skipped](err); ok {
 		fmt.Printf("skip %s: %s\n", name, skipped.Reason)
 		return
 	}

@@ -162,10 +162,10 @@ func parse(value []byte, err error) (int, error) {
 
 func concurrently(work func() error) (err error) {
 	results := make(chan error)
-	for caller := 0; caller < callerCount; caller++ {
+	for range callerCount {
 		go func() { results <- work() }()
 	}
-	for caller := 0; caller < callerCount; caller++ {
+	for range callerCount {
 		err = errors.Join(err, <-results)
 	}
 	return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -143,8 +144,8 @@ func (s suite) deadAsyncCommit(ctx context.Context) error {
 		return errors.New("the server rejected async commit")
 	}
 	time.Sleep(2 * shortTTL)
-	for i := len(txn.keys) - 1; i >= 0; i-- {
-		if err := s.expectValue(ctx, txn.keys[i], txn.values[i]); err != nil {
+	for i, key := range slices.Backward(txn.keys) {
+		if err := s.expectValue(ctx, key, txn.values[i]); err != nil {
 			return err
 		}
 	}
@@ -170,8 +171,8 @@ func (s suite) deadHalfWayInAsyncCommit(ctx context.Context) error {
 		return errors.New("the server rejected async commit")
 	}
 	time.Sleep(2 * shortTTL)
-	for i := len(txn.keys) - 1; i >= 0; i-- {
-		if err := s.expectAbsent(ctx, txn.keys[i]); err != nil {
+	for _, key := range slices.Backward(txn.keys) {
+		if err := s.expectAbsent(ctx, key); err != nil {
 			return err
 		}
 	}

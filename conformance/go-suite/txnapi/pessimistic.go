@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -275,8 +276,8 @@ func (s suite) deadPessimisticAsyncCommit(ctx context.Context) error {
 		return errors.New("the server rejected async commit")
 	}
 	time.Sleep(2 * shortTTL)
-	for i := len(txn.keys) - 1; i >= 0; i-- {
-		if err := s.expectValue(ctx, txn.keys[i], txn.values[i]); err != nil {
+	for i, key := range slices.Backward(txn.keys) {
+		if err := s.expectValue(ctx, key, txn.values[i]); err != nil {
 			return err
 		}
 	}

@@ -68,7 +68,7 @@ if (impossibleFault) {
 }
 const go = await findGo()
 if ('missing' in go) {
-  console.error(`${go.missing}: install Go 1.26, which the linearizability checker needs`)
+  console.error(`${go.missing}: install Go 1.27, which the linearizability checker needs`)
   process.exit(2)
 }
 const porcupine = await buildPorcupine()
