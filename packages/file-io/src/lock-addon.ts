@@ -6,7 +6,7 @@ import '../addon-files.cjs'
 import { tryLockOnDeno } from './deno-lock.ts'
 import { getErrno } from './errno.ts'
 
-/** The binary of fs-native-extensions. Its version is pinned, because this is not a stable API. */
+/** The binary of fs-native-extensions. Its version is pinned: this is not a stable API, and 1.6.0 crashes on musl. */
 interface LockAddon {
   /** A length of 0 means the whole file. @throws a system error */
   tryLock(fd: number, offset: number, length: number, isExclusive: boolean): void
