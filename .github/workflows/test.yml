@@ -34,15 +34,7 @@ jobs:
           persist-credentials: false
       - name: Create the branch that `changeset status` compares with
         run: git show-ref --quiet refs/heads/main || git branch main origin/main
-      - uses: actions/setup-node@v5
-        with:
-          node-version: 26
-      - uses: actions/setup-go@v6
-        with:
-          go-version: "1.27"
-          cache-dependency-path: conformance/*/go.sum
-      - run: sudo apt-get update && sudo apt-get install -y strace
-      - run: rustup default 1.100
+      - uses: ./.github/actions/toolchains
       - run: bash .ci/run
 
   suite:
@@ -61,25 +53,7 @@ jobs:
           persist-credentials: false
       - name: Create the branch that `changeset status` compares with
         run: git show-ref --quiet refs/heads/main || git branch main origin/main
-      - uses: actions/setup-node@v5
-        with:
-          node-version: 26
-      - uses: actions/setup-go@v6
-        with:
-          go-version: "1.27"
-          cache-dependency-path: conformance/*/go.sum
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
-      - name: Install GCC, Java and Maven, which are too old in the runner's image
-        run: |
-          micromamba create --yes --prefix "$RUNNER_TEMP/tools" --channel conda-forge gcc=16 gxx=16 openjdk=25
-          mvn --batch-mode dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory="$RUNNER_TEMP"
-          printf '%s\n' "$RUNNER_TEMP/tools/bin" "$RUNNER_TEMP/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
-          echo "JAVA_HOME=$RUNNER_TEMP/tools/lib/jvm" >>"$GITHUB_ENV"
-      # The runner's image has Chromium and rustup.
-      - run: rustup default 1.100
-      - run: sudo apt-get update && sudo apt-get install -y strace
+      - uses: ./.github/actions/toolchains
       - run: npm ci
       - if: matrix.suite == 'rehearsal'
         run: npm run test:all -- unused workflows release

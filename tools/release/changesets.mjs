@@ -15,6 +15,7 @@ const write = (directory, manifest) =>
 export async function applyChangesets(tree) {
   const manifests = (await readPublished(tree)).map(({ manifest }) => manifest)
   const changesets = await readChangesets(tree)
+  if (changesets.length === 0) return
   const implied = {
     'bundled-packages.md': commandChangeset(changesets, bundledPackages(manifests)),
     'dependents-of-core.md': coreDependentsChangeset(changesets, manifests),
