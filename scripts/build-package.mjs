@@ -35,7 +35,8 @@ await Promise.all([
     external: (specifier) =>
       specifier.endsWith('.cjs') || !(/^(\.|@oxc-project\/runtime)/.test(specifier) || isAbsolute(specifier)),
     tsconfig: 'tsconfig.build.json',
-    transform: { target: 'node26' },
+    // Node has `using`, but the webpack of Next.js cannot parse it.
+    transform: { target: 'es2025' },
     output: {
       dir: 'dist',
       format: 'esm',
