@@ -11,10 +11,7 @@ const conformanceDir = fileURLToPath(new URL('../../../conformance', import.meta
 
 /** Timeout after which a hung trial is killed. A normal trial takes seconds. */
 const maxTrialMs = 15 * 60_000
-/**
- * Time allowed for a process to exit after it has printed its result. Node 20 can deadlock on exit: the main thread
- * waits for a compiler thread, which waits for a garbage collection that the main thread would have to run.
- */
+/** Time allowed for a process to exit after it has printed its result. */
 const exitTimeoutMs = 3_000
 
 /**

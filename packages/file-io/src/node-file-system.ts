@@ -217,8 +217,8 @@ async function maskFor(path: string): Promise<number> {
 }
 
 /**
- * Creates a directory and its missing parents. Does not use the `recursive` option of `mkdir`: on Node 20, that option
- * loops forever in locations where directories cannot be created, such as /proc.
+ * Creates a directory and its missing parents. The parents get the default mode, which the `recursive` option of
+ * `mkdir` does not allow.
  */
 async function makeDirectories(path: string, isPrivate = false): Promise<void> {
   const make = async () => mkdir(path, isPrivate ? await maskFor(path) : undefined)

@@ -14,8 +14,8 @@ import {
 } from '@stratakv/core'
 import { inBackground } from '@stratakv/core/internal'
 import { tlsConnectOptions } from './channel-security.ts'
-import { deferSessionDestroy } from './defer-session-destroy.ts'
 import { nodeHttp2, nodeTls } from './node-modules.ts'
+import { onSessionDestroyed } from './on-session-destroyed.ts'
 import { connectionWindowBytes, streamWindowBytes } from './receive-windows.ts'
 import { watchShutdown } from './shutdown.ts'
 
@@ -181,9 +181,7 @@ export class ChannelConnection {
       // already bounded by the receive windows and by the callers that write to the streams.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
     })
-    // A destroyed session emits `close` and ends its socket only after its last write has completed. With TLS, a write to
-    // a connection that the server has dropped may never do so (Node 20).
-    deferSessionDestroy(session, (error) => {
+    onSessionDestroyed(session, (error) => {
       const wasInUse = this.#session === session
       detachSession()
       if (wasInUse && error) socket.destroy()
@@ -214,8 +212,7 @@ export class ChannelConnection {
       this.#keepalive?.cancel()
     }
     session.on('goaway', detachSession)
-    // A TLS alert after the handshake, for example because our certificate was rejected, is emitted only on the
-    // socket: the session neither reports it nor closes (Node 20).
+    // Report the socket's own error, such as the TLS alert that rejects our certificate after the handshake.
     socket.on('error', (error) => {
       detachSession()
       session.destroy()

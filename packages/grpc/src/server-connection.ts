@@ -1,14 +1,13 @@
 import type { ServerHttp2Session } from 'node:http2'
 import type { Socket } from 'node:net'
 import type { Clock, Timer } from '@stratakv/core'
-import { deferSessionDestroy } from './defer-session-destroy.ts'
 import { nodeHttp2 } from './node-modules.ts'
 import { connectionWindowBytes, streamWindowBytes } from './receive-windows.ts'
 import type { IncomingCall } from './server-call.ts'
 
 /**
- * Every connection is pinged at this interval and closed if the ping times out. Node's HTTP/2 (Node 20 and 22) does not
- * notice a client that disconnects after a malformed frame, and would keep the connection forever.
+ * Every connection is pinged at this interval and closed if the ping times out. Otherwise the connection of a client
+ * that has vanished would stay open forever.
  */
 const pingIntervalMs = 5000
 const pingTimeoutMs = 3000
@@ -50,7 +49,6 @@ export class ServerConnection {
       // No limit, because gRPC sends error messages, which can be long, in headers.
       maxSendHeaderBlockLength: Number.MAX_SAFE_INTEGER,
     })
-    deferSessionDestroy(session)
     session.setLocalWindowSize(connectionWindowBytes)
     this.#session = session
 

@@ -148,6 +148,5 @@ function restore(core: RaftCore, snapshot: Snapshot): boolean {
 }
 
 function respond(core: RaftCore, type: MessageType, to: number, fields: Omit<Partial<Message>, 'commit'>): void {
-  // The spread comes last. With a new property after it, Node 20 creates a hidden class for every message.
   core.send(type, to, { commit: core.options.reportCommit ? core.log.committed : 0, ...fields })
 }

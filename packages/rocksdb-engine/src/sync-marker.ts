@@ -144,8 +144,7 @@ function checkVersion(path: string, bytes: Buffer): void {
 
 /**
  * Creates the directory and its missing parents, and fsyncs the parent of each new directory, because RocksDB syncs
- * only the database directory itself. Does not use the `recursive` option of `mkdir`: with it, Node 20 loops forever on
- * paths where directories cannot be created, such as /proc.
+ * only the database directory itself.
  */
 async function createDirectory(path: string): Promise<void> {
   const parent = dirname(path)

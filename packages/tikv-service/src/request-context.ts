@@ -13,9 +13,6 @@ const isolationLevels: Record<number, IsolationLevel> = {
 /** Used when a request has no context. No region has id 0, so the client gets a region error. */
 const emptyContext = kvrpcpb.Context.create()
 
-// These functions run for every request and avoid spread syntax: in Node 20, adding a property to a spread creates a
-// new hidden class each time, which slows down every function that reads the object.
-
 function kvContext(context: kvrpcpb.Context, replicaRead = false, staleReadTs?: Timestamp): KvContext {
   const { regionEpoch, peer } = context
   return {
