@@ -97,7 +97,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
     } catch (cause) {
       // The session has just closed, or the metadata contains an invalid header. Nothing was sent in either case.
       const status = session.destroyed || session.closed ? rpcStatus.unavailable : rpcStatus.internal
-      this.finish(new RpcStatusError(status, errorMessage(cause), { cause }))
+      this.finish(new RpcStatusError(status, errorMessage(cause), { cause, isUnsent: true }))
       return
     }
     this.stream = stream

@@ -12,7 +12,7 @@ import {
   rpcStatus,
   type Timer,
 } from '@stratakv/core'
-import { inBackground } from '@stratakv/core/internal'
+import { inBackground, setImmediate } from '@stratakv/core/internal'
 import { tlsConnectOptions } from './channel-security.ts'
 import { nodeHttp2, nodeTls } from './node-modules.ts'
 import { onSessionDestroyed } from './on-session-destroyed.ts'
@@ -184,7 +184,8 @@ export class ChannelConnection {
     onSessionDestroyed(session, (error) => {
       const wasInUse = this.#session === session
       detachSession()
-      if (wasInUse && error) socket.destroy()
+      // Not at once, because Node may be in the middle of a read from the socket.
+      if (wasInUse && error) setImmediate(() => socket.destroy())
     })
     watchShutdown(session)
 

@@ -1,8 +1,7 @@
 import type { Http2Session } from 'node:http2'
-import { setImmediate } from '@stratakv/core/internal'
 
 /**
- * Calls `listener` after a session is destroyed, with the error if there is one.
+ * Calls `listener` as soon as a session is destroyed, with the error if there is one.
  *
  * The `close` event cannot be used for this. Node emits it only after the session's last write has completed, and a TLS
  * write to a connection that the server has dropped may never complete.
@@ -11,7 +10,6 @@ export function onSessionDestroyed(session: Http2Session, listener: (error: Erro
   const destroy = session.destroy.bind(session)
   session.destroy = (error, code) => {
     destroy(error, code)
-    // Not at once, because Node may be in the middle of a read from the socket.
-    setImmediate(() => listener(error))
+    listener(error)
   }
 }

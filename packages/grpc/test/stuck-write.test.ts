@@ -34,17 +34,20 @@ it('a channel replaces a connection whose write never completes', async () => {
     return socket as Socket
   }
   const clock = simulatedClock()
-  const rpc = grpcRpc({ clock, random: systemRandom(), openSocket })
+  const keepalive = { keepaliveIntervalMs: 1000, keepaliveTimeoutMs: 1000 }
+  const rpc = grpcRpc({ clock, random: systemRandom(), openSocket }, keepalive)
   onTestFinished(() => rpc.close())
   const call = async () => rpc.unary('server:1', echo, Uint8Array.of(1))
   await call()
 
   stuck = sockets[0]
-  const failure = expect(call()).rejects.toThrow('keepalive ping')
+  const failed = call()
+  const immediateRetry = failed.catch(call)
   await expect.poll(() => stuckWriteCount).toBe(1)
-  await clock.advance(30_000)
-  await failure
+  // The first interval has seen a response, so the ping follows the second.
+  await clock.advance(2 * keepalive.keepaliveIntervalMs + keepalive.keepaliveTimeoutMs)
 
-  expect(await call()).toHaveLength(1)
+  await expect(failed).rejects.toThrow('keepalive ping')
+  expect(await immediateRetry).toHaveLength(1)
   expect(sockets.map(({ destroyed }) => destroyed)).toEqual([true, false])
 })
