@@ -1,6 +1,5 @@
 import { execFile, spawnSync } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
-import { mkdir, readdir, readFile, symlink } from 'node:fs/promises'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 
@@ -20,23 +19,14 @@ export function hasCommit(commit: string): boolean {
 }
 
 /**
- * Bundles the CLI of an earlier commit in the empty `directory`, and resolves to its path. This takes seconds and needs
- * no registry, because third-party packages are linked from the current tree.
+ * Bundles the CLI of an earlier commit in the empty `directory`, and resolves to its path. Its dependencies come
+ * from its own lock file, because a rollback also returns to the older RocksDB and SQLite.
  */
 export async function bundleCommit(commit: string, directory: string): Promise<string> {
   await run('git', ['archive', '--output', join(directory, 'source.tar'), commit], { cwd: root })
   await run('tar', ['-xf', 'source.tar'], { cwd: directory })
-  const modules = join(directory, 'node_modules')
-  await mkdir(join(modules, '@stratakv'), { recursive: true })
-  for (const name of await readdir(join(root, 'node_modules'))) {
-    if (!/^(\.|@stratakv$)/.test(name)) await symlink(join(root, 'node_modules', name), join(modules, name))
-  }
-  for (const path of ['wasm', ...(await readdir(join(directory, 'packages'))).map((name) => `packages/${name}`)]) {
-    const { name } = JSON.parse(await readFile(join(directory, path, 'package.json'), 'utf8'))
-    if (name.startsWith('@stratakv/')) await symlink(join(directory, path), join(modules, name))
-    const nested = join(root, path, 'node_modules')
-    if (existsSync(nested)) await symlink(nested, join(directory, path, 'node_modules'))
-  }
+  const install = ['ci', '--ignore-scripts', '--prefer-offline', '--workspace', 'stratakv', '--include-workspace-root']
+  await run('npm', install, { cwd: directory })
   await run(process.execPath, ['packages/stratakv/bundle.mjs'], { cwd: directory })
   return join(directory, 'packages', 'stratakv', 'dist', 'main.js')
 }
