@@ -2,7 +2,8 @@
 import { InvalidArgumentError } from '@stratakv/core'
 import { newMessage } from '@stratakv/raft/internal'
 import { encodeMessage } from '@stratakv/raft/wire'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { LeaderLease } from '../src/member/leader-lease.ts'
 import { memberMethods } from '../src/member/member-methods.ts'
 import { type GroupMachine, MemberGroup, ProcessClock } from './member-group.ts'
 
@@ -122,6 +123,34 @@ it('keeps its leader at a round trip of 200 ms, while each member in turn pauses
     await group.clock.advance(2070)
   }
   expect(leader.member!.current === driver).toBe(true)
+  await group.stop()
+})
+
+it('keeps its lease while its event loop is blocked for 400 ms at a time', async () => {
+  const { group, leader } = await runningGroup(1)
+  for (let block = 0; block < 20; block++) {
+    leader.clock.pause()
+    await group.clock.advance(400)
+    expect(leader.member!.current).toBeDefined()
+    leader.clock.resume()
+    await group.clock.advance(10)
+  }
+  await group.stop()
+})
+
+it('renews an expired lease no more often than a valid one', async () => {
+  const { group } = await runningGroup(1)
+  const renewals = vi.spyOn(LeaderLease.prototype, 'beginRenewal')
+  onTestFinished(() => void vi.restoreAllMocks())
+  const countRenewals = async () => {
+    renewals.mockClear()
+    await group.clock.advance(1000)
+    return renewals.mock.calls.length
+  }
+  const usualCount = await countRenewals()
+
+  vi.spyOn(LeaderLease.prototype, 'isValid').mockReturnValue(false)
+  expect(await countRenewals()).toBe(usualCount)
   await group.stop()
 })
 

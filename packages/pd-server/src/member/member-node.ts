@@ -1,4 +1,4 @@
-import type { Clock, LogIndex, Random, Term } from '@stratakv/core'
+import type { Clock, Instant, LogIndex, Random, Term } from '@stratakv/core'
 import { assert, checksInvariants, queueMicrotask } from '@stratakv/core/internal'
 import {
   AsyncReadyNode,
@@ -120,7 +120,7 @@ export class MemberNode {
   #reelectionRequests: Message[] | undefined
   /** Ticks for which committed entries have waited without one being applied. */
   #stalledTicks = 0
-  #ticksSinceRenewal = 0
+  #lastRenewalAt: Instant = Number.NEGATIVE_INFINITY
   #isPollScheduled = false
   #state: MemberNodeState = 'running'
 
@@ -209,9 +209,7 @@ export class MemberNode {
     // never hold a lease again in this term, so it steps down.
     const hasTransferFailed = role === 'leader' && this.#transferTerm === term && this.#node.status.transferee === 0
     if (hasTransferFailed) this.#node.stepDown()
-    const { tickMs, heartbeatTicks } = this.#options
-    const renewalTicks = Math.min(heartbeatTicks, this.#lease.durationMs / minRenewalsPerLease / tickMs)
-    if (++this.#ticksSinceRenewal >= renewalTicks || !this.#lease.isValid(term)) this.#renewLease()
+    if (this.#isRenewalDue) this.#renewLease()
     if (this.#state !== 'restoring') this.#watch(this.#deps.log.maybeCompact(this.#applyState.index))
     this.#schedulePoll()
     this.#deps.onChange()
@@ -408,8 +406,18 @@ export class MemberNode {
     })
   }
 
+  /**
+   * Renewals follow the clock, as the lease does: on a busy event loop, ticks are late. An expired lease is renewed no
+   * more often than a valid one, because more requests would only add to an overload.
+   */
+  get #isRenewalDue(): boolean {
+    const { tickMs, heartbeatTicks } = this.#options
+    const intervalMs = Math.min(heartbeatTicks * tickMs, this.#lease.durationMs / minRenewalsPerLease)
+    return this.#deps.clock.now() - this.#lastRenewalAt >= intervalMs
+  }
+
   #renewLease(): void {
-    this.#ticksSinceRenewal = 0
+    this.#lastRenewalAt = this.#deps.clock.now()
     if (this.activeLeaderTerm !== undefined) this.#node.readIndex(this.#lease.beginRenewal())
   }
 
