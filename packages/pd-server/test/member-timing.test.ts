@@ -138,6 +138,17 @@ it('keeps its lease while its event loop is blocked for 400 ms at a time', async
   await group.stop()
 })
 
+it('regains its lease within a tick of 50 ms after its wall clock has jumped forward', async () => {
+  const { group, leader } = await runningGroup(1)
+  for (let jump = 0; jump < 5; jump++) {
+    leader.clock.wallOffsetMs += 5000
+    expect(leader.member!.current).toBeUndefined()
+    await group.clock.advance(55)
+    expect(leader.member!.current).toBeDefined()
+  }
+  await group.stop()
+})
+
 it('renews an expired lease no more often than a valid one', async () => {
   const { group } = await runningGroup(1)
   const renewals = vi.spyOn(LeaderLease.prototype, 'beginRenewal')

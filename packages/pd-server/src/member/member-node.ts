@@ -1,7 +1,8 @@
-import type { Clock, Instant, LogIndex, Random, Term } from '@stratakv/core'
+import type { Clock, LogIndex, Random, Term } from '@stratakv/core'
 import { assert, checksInvariants, queueMicrotask } from '@stratakv/core/internal'
 import {
   AsyncReadyNode,
+  type ClockReading,
   type ConfChangeSingle,
   type Entry,
   type Message,
@@ -120,7 +121,7 @@ export class MemberNode {
   #reelectionRequests: Message[] | undefined
   /** Ticks for which committed entries have waited without one being applied. */
   #stalledTicks = 0
-  #lastRenewalAt: Instant = Number.NEGATIVE_INFINITY
+  #lastRenewal: ClockReading = { at: Number.NEGATIVE_INFINITY, unixMs: Number.NEGATIVE_INFINITY }
   #isPollScheduled = false
   #state: MemberNodeState = 'running'
 
@@ -407,17 +408,19 @@ export class MemberNode {
   }
 
   /**
-   * Renewals follow the clock, as the lease does: on a busy event loop, ticks are late. An expired lease is renewed no
+   * Renewals follow both clocks, as the lease does: on a busy event loop, ticks are late. An expired lease is renewed no
    * more often than a valid one, because more requests would only add to an overload.
    */
   get #isRenewalDue(): boolean {
     const { tickMs, heartbeatTicks } = this.#options
     const intervalMs = Math.min(heartbeatTicks * tickMs, this.#lease.durationMs / minRenewalsPerLease)
-    return this.#deps.clock.now() - this.#lastRenewalAt >= intervalMs
+    const { clock } = this.#deps
+    return Math.max(clock.now() - this.#lastRenewal.at, clock.unixMs() - this.#lastRenewal.unixMs) >= intervalMs
   }
 
   #renewLease(): void {
-    this.#lastRenewalAt = this.#deps.clock.now()
+    const { clock } = this.#deps
+    this.#lastRenewal = { at: clock.now(), unixMs: clock.unixMs() }
     if (this.activeLeaderTerm !== undefined) this.#node.readIndex(this.#lease.beginRenewal())
   }
 
