@@ -5,6 +5,12 @@ import { promisify } from 'node:util'
 
 const root = join(import.meta.dirname, '..', '..')
 const run = promisify(execFile)
+const installTimeoutMs = 300_000
+const installFlags = [
+  ...['--workspace=stratakv', '--include-workspace-root', '--ignore-scripts', '--prefer-offline'],
+  // These override what the npm command that started this process has put into the environment.
+  ...['--include=dev', '--include=optional', '--loglevel=error'],
+]
 
 /** The minor version from which a cluster must upgrade without stopping, as the upgrade guide names it. */
 export function previousRelease(): { readonly version: string; readonly commit: string } {
@@ -25,8 +31,7 @@ export function hasCommit(commit: string): boolean {
 export async function bundleCommit(commit: string, directory: string): Promise<string> {
   await run('git', ['archive', '--output', join(directory, 'source.tar'), commit], { cwd: root })
   await run('tar', ['-xf', 'source.tar'], { cwd: directory })
-  const install = ['ci', '--ignore-scripts', '--prefer-offline', '--workspace', 'stratakv', '--include-workspace-root']
-  await run('npm', install, { cwd: directory })
+  await run('npm', ['ci', ...installFlags], { cwd: directory, timeout: installTimeoutMs })
   await run(process.execPath, ['packages/stratakv/bundle.mjs'], { cwd: directory })
   return join(directory, 'packages', 'stratakv', 'dist', 'main.js')
 }
