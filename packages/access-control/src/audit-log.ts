@@ -43,7 +43,7 @@ export class AuditLog {
     this.#request(isEnforced ? 'denied' : 'would-deny', sender, operation, { reason })
   }
 
-  /** Call it before the operation runs, so that a crash cannot lose the entry. */
+  /** Call it before the operation runs, so that one that hangs or fails is logged too. */
   operation(sender: Sender, operation: string, detail: string): void {
     this.#request('operation', sender, operation, detail === '' ? {} : { detail })
   }
