@@ -1,17 +1,22 @@
+import assert from 'node:assert/strict'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { systemClock } from '@stratakv/core'
 import { regionKey, serverConfig, splitRegions } from './api-mode.ts'
 import { splitKeys, splitKeysSkippedForRust } from './api-version-suites.ts'
 import { runProgram } from './child-program.ts'
 import { type Language, type ProgramName, withCertificate } from './client-programs.ts'
 import { runChecks, type Suite, withFreshNode } from './client-suites.ts'
 import { Credentials } from './credentials.ts'
+import { poll } from './poll.ts'
 import type { StrataNode } from './strata-node.ts'
 import type { TestReporter } from './test-reporter.ts'
 
 /** A client that retries a denial for longer than this retries it forever. */
 const maxProbeMs = 300_000
+/** A node responds without waiting for its audit log. */
+const maxAuditDelayMs = 10_000
 /** The checks that run GC or destroy a range, which a tenant may not. */
 const adminCheckPattern = /^(pass|fail) (gc|unsafe-destroy-range)(: .*|$)/
 
@@ -65,13 +70,18 @@ function accessSuite(
           maxProbeMs,
         )
         const outcome = lines.filter((line) => /^(allowed|denied) /.test(line)).join(', ')
-        const isLogged = (await readDenials(node)).some((denial) => denial.identity === identity)
-        if (!timedOut && expected.test(outcome) && isLogged) reporter.pass(`${name}/${identity}-${mode}`)
-        else
-          reporter.fail(
-            `${name}/${identity}-${mode}`,
+        const checkName = `${name}/${identity}-${mode}`
+        if (timedOut || !expected.test(outcome))
+          return reporter.fail(
+            checkName,
             `${timedOut ? 'timed out: ' : ''}${outcome} | ${lines.slice(-30).join(' | ')}`,
           )
+        await poll(systemClock(), maxAuditDelayMs, 'the denial was not logged', async () =>
+          assert((await readDenials(node)).some((denial) => denial.identity === identity)),
+        ).then(
+          () => reporter.pass(checkName),
+          (error) => reporter.fail(checkName, String(error)),
+        )
       }
 
       async function check(node: StrataNode, command: 'raw' | 'txn'): Promise<void> {

@@ -125,7 +125,8 @@ export class MachineCluster implements ClusterUnderTest {
 
   async remove(): Promise<void> {
     for (const { process } of this.machines) await process.stop('SIGKILL').catch(() => {})
-    await rm(this.directory, { recursive: true, force: true })
+    // The stores of a killed node still write while they shut down.
+    await rm(this.directory, { recursive: true, force: true, maxRetries: 20 })
   }
 
   async regions(machine?: Machine): Promise<readonly PdRegion[]> {

@@ -31,5 +31,6 @@ async function detect({ name, flags, anomaly }: PlantedBug): Promise<void> {
   const found = log.split('\n').find((line) => anomaly.test(line))
   if (code !== 1 || found === undefined) return reporter.fail(name, `chaos did not find it:\n${output}`)
   reporter.pass(name, found)
-  await rm(directory!, { recursive: true })
+  // The stores of a killed node still write while they shut down.
+  await rm(directory!, { recursive: true, maxRetries: 20 })
 }
