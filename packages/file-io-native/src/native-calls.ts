@@ -15,6 +15,23 @@ const maxDrainCount = 256
 const fieldsPerCompletion = 3
 
 /**
+ * No native object may be used after Deno's `unload` event, so calls then never settle. `deno test` frees those objects,
+ * but runs the event loop once more, which continues work that a test has not awaited.
+ * Source: https://github.com/denoland/deno/pull/36556
+ */
+let isUnloaded = false
+let watchesUnload = false
+
+function watchUnload(): void {
+  if (watchesUnload || process.versions.deno === undefined) return
+  watchesUnload = true
+  const events = globalThis as unknown as EventTarget
+  events.addEventListener('unload', () => {
+    isUnloaded = true
+  })
+}
+
+/**
  * Tracks the calls that are in flight in Rust. Each has a slot (a request id), under which Rust reports its completion.
  */
 export class NativeCalls {
@@ -27,6 +44,7 @@ export class NativeCalls {
   #stopping: Promise<void> | undefined
 
   constructor(binding: NativeBinding, options: NativeDiskOptions) {
+    watchUnload()
     this.disk = new binding.NativeDisk(options, () => this.#drain())
   }
 
@@ -40,6 +58,7 @@ export class NativeCalls {
    */
   run(path: string, operation: string, submit: (slot: number) => void): Promise<number> {
     return new Promise((resolve, reject) => {
+      if (isUnloaded) return
       if (this.#stopping !== undefined) throw new ClosedError('native file system')
       // Reject rather than queue: a caller with thousands of calls in flight has a bug, which queueing would hide.
       if (this.#inFlightCount >= this.disk.maxPendingCalls) throw new FileIoError(path, operation, 'EAGAIN')
@@ -63,11 +82,12 @@ export class NativeCalls {
         this.#onIdle = resolve
       })
     }
-    this.disk.stop()
+    if (!isUnloaded) this.disk.stop()
   }
 
   /** Called from Rust when calls have completed. Handles all of them. */
   #drain(): void {
+    if (isUnloaded) return
     let count: number
     do {
       count = this.disk.drain(this.#completions)

@@ -25,6 +25,9 @@ it.each([
     })`
   writeFileSync(path, source)
   const env = { ...process.env, DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' }
-  const result = spawnSync(process.execPath, [...args, path], { cwd: directory, env, encoding: 'utf8' })
-  expect(result.status, result.stdout + result.stderr).toBe(0)
+  // A use of freed memory crashes only some runs. The native file backend takes part if it has been built.
+  for (let run = 0; run < 10; run++) {
+    const result = spawnSync(process.execPath, [...args, path], { cwd: directory, env, encoding: 'utf8' })
+    expect(result.status, result.stdout + result.stderr).toBe(0)
+  }
 })
