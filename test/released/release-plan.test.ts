@@ -23,7 +23,8 @@ function afterPendingRelease(): (name: string, type: string) => Map<string, Mani
   const tree = mkdtempSync(join(tmpdir(), 'stratakv-release-plan-'))
   onTestFinished(() => rmSync(tree, { recursive: true }))
   const paths = run('git', 'ls-files', '*package.json').trim().split('\n')
-  for (const path of [...paths, '.changeset', 'tools/release/changelog.mjs'])
+  // Changesets recognizes npm workspaces by the lock file.
+  for (const path of [...paths, 'package-lock.json', '.changeset', 'tools/release/changelog.mjs'])
     cpSync(join(root, path), join(tree, path), { recursive: true })
 
   const script = "import('./tools/release/changesets.mjs').then((module) => module.applyChangesets(process.argv[1]))"
