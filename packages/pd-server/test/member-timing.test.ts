@@ -113,6 +113,46 @@ it('replaces a leader whose disk hangs 1.5 s after its next write', async () => 
   await group.stop()
 })
 
+/** A group whose disks all take `syncMs` per sync, and whose leader is about to save a timestamp window. */
+async function groupOnSlowDisks(syncMs: number) {
+  const running = await runningGroup(1)
+  const { group, leader } = running
+  for (const machine of group.machines) machine.syncMs = syncMs
+  await group.clock.settle(leader.member!.current!.timestamps(1), 10_000)
+  const windowExpiryMs = 10_000
+  await group.clock.advance(windowExpiryMs)
+  return running
+}
+
+it('keeps a leader whose write takes seven syncs, as a log rotation does, while all disks are slow', async () => {
+  const syncMs = 300
+  const { group, leader } = await groupOnSlowDisks(syncMs)
+  const driver = leader.member!.current!
+
+  leader.syncMs = 7 * syncMs
+  const timestamp = driver.timestamps(1)
+  await group.clock.advance(syncMs)
+  leader.syncMs = syncMs
+  await group.clock.settle(timestamp, 10_000)
+  await group.clock.advance(5000)
+
+  expect(leader.member!.current === driver).toBe(true)
+  await group.stop()
+})
+
+it('replaces a leader whose disk hangs 4.5 s after the next commit, while all disks are slow', async () => {
+  const syncMs = 500
+  const { group, leader, isReplaced } = await groupOnSlowDisks(syncMs)
+
+  leader.syncMs = 20_000
+  leader.member!.current!.timestamps(1).catch(() => {})
+
+  const commitAndElectionMs = 7 * syncMs
+  await group.until(isReplaced, 4500 + commitAndElectionMs)
+  leader.syncMs = 0
+  await group.stop()
+})
+
 it('keeps its leader at a round trip of 200 ms, while each member in turn pauses for 1 s', async () => {
   const { group, leader } = await runningGroup(1, 3, 100)
   const driver = leader.member!.current

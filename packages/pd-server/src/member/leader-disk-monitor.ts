@@ -15,6 +15,12 @@ export class LeaderDiskMonitor {
   #write: { readonly index: LogIndex; readonly startedAt: Instant; committedAt?: Instant } | undefined
   /** The consecutive slow writes up to the last one. */
   #streak: { readonly since: Instant; readonly until: Instant; readonly count: number } | undefined
+  #quorumLatencyMs = 0
+
+  /** How long the last timed write took on this disk or on those of the followers, whichever was faster. 0 at first. */
+  get quorumLatencyMs(): number {
+    return this.#quorumLatencyMs
+  }
 
   /** @param hasEvictedSlowStore called only if the disk is slow */
   shouldResign(hasEvictedSlowStore: () => boolean): boolean {
@@ -27,6 +33,7 @@ export class LeaderDiskMonitor {
   reset(): void {
     this.#write = undefined
     this.#streak = undefined
+    this.#quorumLatencyMs = 0
   }
 
   /** @param index the last entry of the write */
@@ -42,7 +49,8 @@ export class LeaderDiskMonitor {
     if (this.#write?.index !== index) return
     const { startedAt, committedAt = now } = this.#write
     const { since = startedAt, count = 0 } = this.#streak ?? {}
-    const isSlow = isClearlySlower({ metric: 'logLatencyMs', ms: now - startedAt, peerMs: committedAt - startedAt })
+    this.#quorumLatencyMs = committedAt - startedAt
+    const isSlow = isClearlySlower({ metric: 'logLatencyMs', ms: now - startedAt, peerMs: this.#quorumLatencyMs })
     this.#write = undefined
     this.#streak = isSlow ? { since, until: now, count: count + 1 } : undefined
   }

@@ -76,6 +76,12 @@ const maxPauseFraction = 1 / 8
  * that is 1.5 s, of which the rest of the TSO window covers 1 s.
  */
 const maxStallFraction = 3 / 4
+/**
+ * If the followers' disks are slow too, a stall must also last as long as this many writes, because rotating the log or
+ * rewriting the metadata takes several syncs. That lengthens the limit by a factor of at most `maxStallFactor`.
+ */
+const writesPerStall = 16
+const maxStallFactor = 3
 
 /**
  * - `running`: Readies are handled. One that has a snapshot leads to `restoring`.
@@ -196,7 +202,10 @@ export class MemberNode {
 
   /** True if this member's disk keeps it from applying entries that a quorum has made durable. */
   get isDiskStalled(): boolean {
-    return this.#stalledTicks >= maxStallFraction * this.#options.electionTicks
+    const { electionTicks, tickMs } = this.#options
+    const minTicks = maxStallFraction * electionTicks
+    const slowDiskTicks = Math.min((writesPerStall * this.disk.quorumLatencyMs) / tickMs, maxStallFactor * minTicks)
+    return this.#stalledTicks >= Math.max(minTicks, slowDiskTicks)
   }
 
   tick(): void {
