@@ -143,12 +143,28 @@ it('keeps a leader whose write takes seven syncs, as a log rotation does, while 
 it('replaces a leader whose disk hangs 4.5 s after the next commit, while all disks are slow', async () => {
   const syncMs = 500
   const { group, leader, isReplaced } = await groupOnSlowDisks(syncMs)
+  const driver = leader.member!.current!
+
+  leader.syncMs = 20_000
+  driver.timestamps(1).catch(() => {})
+  const commitMs = syncMs
+  await group.clock.advance(commitMs + 4400)
+
+  expect(leader.member!.current === driver).toBe(true)
+  const electionMs = 6 * syncMs
+  await group.until(isReplaced, 100 + electionMs)
+  leader.syncMs = 0
+  await group.stop()
+})
+
+it('replaces a leader whose disk hangs after 1.5 s if the other disks are no longer slow', async () => {
+  const { group, leader, followers, isReplaced } = await groupOnSlowDisks(300)
+  for (const follower of followers) follower.syncMs = 0
 
   leader.syncMs = 20_000
   leader.member!.current!.timestamps(1).catch(() => {})
 
-  const commitAndElectionMs = 7 * syncMs
-  await group.until(isReplaced, 4500 + commitAndElectionMs)
+  await group.until(isReplaced, 1600)
   leader.syncMs = 0
   await group.stop()
 })

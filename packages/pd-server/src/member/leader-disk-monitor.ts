@@ -17,9 +17,13 @@ export class LeaderDiskMonitor {
   #streak: { readonly since: Instant; readonly until: Instant; readonly count: number } | undefined
   #quorumLatencyMs = 0
 
-  /** How long the last timed write took on this disk or on those of the followers, whichever was faster. 0 at first. */
+  /**
+   * How long the last timed write took on this disk or on those of the followers, whichever was faster. 0 at first. It
+   * falls as soon as the followers commit the next write sooner, because that write may never end on this disk.
+   */
   get quorumLatencyMs(): number {
-    return this.#quorumLatencyMs
+    const { startedAt = 0, committedAt = Number.POSITIVE_INFINITY } = this.#write ?? {}
+    return Math.min(this.#quorumLatencyMs, committedAt - startedAt)
   }
 
   /** @param hasEvictedSlowStore called only if the disk is slow */
