@@ -7,12 +7,10 @@ const writer = new WireWriter()
 
 /**
  * Implements `MessageDefinition.encode` for generated code. `writeTo` writes the message's fields in reverse order. Hot
- * paths may pass a hand-written `writeTo`.
+ * paths may pass a hand-written `writeTo`. It is called twice for a large message, and must write the same both times.
  */
 export function encodeWith<T>(writeTo: (writer: WireWriter, message: T) => void, message: T): Uint8Array {
-  writer.reset()
-  writeTo(writer, message)
-  return writer.finish()
+  return writer.encode(writeTo, message)
 }
 
 /** Implements `MessageDefinition.decode` for generated code. `readFrom` reads the fields of the message. */

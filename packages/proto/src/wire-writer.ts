@@ -1,3 +1,4 @@
+import { assert } from '@stratakv/core/internal'
 import { maxEncodedBytes, protoEncodeError, protoTooLargeError } from './errors.ts'
 
 const scratchUint64 = new BigUint64Array(1)
@@ -9,13 +10,8 @@ const highWordIndex = 1 - lowWordIndex
 const twoPow32 = 2 ** 32
 const utf8 = new TextEncoder()
 
-/** Initial size of the scratch buffer. */
-const initialScratchBytes = 64 * 1024
-/**
- * Maximum size of a scratch buffer that is kept for reuse. A larger buffer is dropped after its message, so that one
- * huge message does not pin memory forever.
- */
-const maxRetainedScratchBytes = 1024 * 1024
+/** Size of the scratch buffer, in which a message is encoded if it fits. */
+const scratchBytes = 1024 * 1024
 /** Maximum length of a typed array that V8 allocates on its own heap, which is as cheap as allocating any object. */
 const maxOnHeapBytes = 64
 /**
@@ -27,8 +23,8 @@ const maxSlabAllocationBytes = 2 * 1024
 const slabBytes = 8 * 1024
 /** Every write of a primitive first reserves this much space: enough for a tag and a varint (5 + 10 bytes at most). */
 const maxPrimitiveBytes = 16
-/** Minimum length of a byte string that bypasses the scratch buffer and is copied directly into the encoded message. */
-const minDirectCopyBytes = 16 * 1024
+/** Minimum length of a byte string that is never copied to the scratch buffer. A second pass costs less than that copy. */
+const minLongBytes = 16 * 1024
 /**
  * Maximum length of a byte string that is copied with a loop, which is faster than TypedArray.set for short strings.
  */
@@ -37,56 +33,59 @@ const maxLoopCopyBytes = 24
 /**
  * Writes protobuf back to front: callers write the last field first, and each value before its tag. The length of a
  * nested message precedes its body but is known only once the body is written. Writing backwards avoids both
- * precomputing sizes and moving the body. Only messages with long byte strings are assembled from several chunks.
+ * precomputing sizes and moving the body.
+ *
+ * A message that outgrows the scratch buffer, or has a long byte string, is only measured in the first pass. A second
+ * pass writes it into a buffer of its exact size. So encoding needs no memory besides the result.
  */
 export class WireWriter {
-  #bytes = new Uint8Array(initialScratchBytes)
+  readonly #scratch = new Uint8Array(scratchBytes)
+  /** The scratch buffer in the first pass, and the result in the second. */
+  #bytes = this.#scratch
   /** Offset of the first byte in use. */
-  #pos = initialScratchBytes
-  /** Offset after the last byte in use. */
-  #end = initialScratchBytes
-  /** Completed chunks of the message, which follow the bytes in the scratch buffer. They are in reverse order. */
-  #chunks: Uint8Array[] = []
-  #chunkBytes = 0
+  #pos = scratchBytes
+  /** Offset at which the message would end in `#bytes` if no byte had been skipped. */
+  #end = scratchBytes
+  /** Minimum length of a byte string that is counted but not copied. It is 0 once any byte has been skipped. */
+  #minSkippedBytes = minLongBytes
   #slab = new ArrayBuffer(slabBytes)
   #slabUsed = 0
 
-  /** Discards what was written, for example by an encoder that threw midway. */
-  reset(): void {
-    this.#end = this.#bytes.length
-    this.#pos = this.#end
-    if (this.#chunks.length === 0) return
-    this.#chunks = []
-    this.#chunkBytes = 0
-  }
+  /**
+   * Returns the bytes that `writeTo` writes. The writer never modifies them afterwards.
+   * @param writeTo may be called twice, and must write the same both times
+   * @throws PROTO_TOO_LARGE, or PROTO_ENCODE for a value that does not fit its field
+   */
+  encode<T>(writeTo: (writer: WireWriter, message: T) => void, message: T): Uint8Array {
+    this.#startPass(this.#scratch, minLongBytes)
+    writeTo(this, message)
+    if (this.#minSkippedBytes !== 0) return this.#copyScratch()
 
-  /** Returns the bytes written since `reset`. The writer never modifies the result afterwards. */
-  finish(): Uint8Array {
-    if (this.#chunks.length > 0) return this.#join()
-    const bytes = this.#bytes
-    const length = bytes.length - this.#pos
-    if (length > maxOnHeapBytes && length <= maxSlabAllocationBytes) {
-      const start = this.#slabUsed + length <= slabBytes ? this.#slabUsed : 0
-      if (start === 0) this.#slab = new ArrayBuffer(slabBytes)
-      this.#slabUsed = start + length
-      const result = new Uint8Array(this.#slab, start, length)
-      result.set(bytes.subarray(this.#pos))
-      return result
-    }
-    if (bytes.length > maxRetainedScratchBytes) this.#bytes = new Uint8Array(initialScratchBytes)
-    return bytes.slice(this.#pos)
-  }
-
-  #join(): Uint8Array {
+    if (this.size > maxEncodedBytes) throw protoTooLargeError()
     const result = new Uint8Array(this.size)
-    this.#sealChunk()
-    let at = 0
-    for (const chunk of this.#chunks.reverse()) {
-      result.set(chunk, at)
-      at += chunk.length
-    }
-    if (this.#bytes.length > maxRetainedScratchBytes) this.#bytes = new Uint8Array(initialScratchBytes)
-    this.reset()
+    this.#startPass(result, result.length)
+    writeTo(this, message)
+    // The writer must not keep the result alive.
+    this.#bytes = this.#scratch
+    assert(this.#pos === 0, 'both passes must write the same message')
+    return result
+  }
+
+  #startPass(bytes: Uint8Array<ArrayBuffer>, minSkippedBytes: number): void {
+    this.#bytes = bytes
+    this.#pos = bytes.length
+    this.#end = bytes.length
+    this.#minSkippedBytes = minSkippedBytes
+  }
+
+  #copyScratch(): Uint8Array {
+    const length = this.size
+    if (length <= maxOnHeapBytes || length > maxSlabAllocationBytes) return this.#scratch.slice(this.#pos)
+    const start = this.#slabUsed + length <= slabBytes ? this.#slabUsed : 0
+    if (start === 0) this.#slab = new ArrayBuffer(slabBytes)
+    this.#slabUsed = start + length
+    const result = new Uint8Array(this.#slab, start, length)
+    result.set(this.#scratch.subarray(this.#pos))
     return result
   }
 
@@ -94,7 +93,7 @@ export class WireWriter {
    * Number of bytes written so far. Save it before writing a nested message, then pass it to {@link length} as `mark`.
    */
   get size(): number {
-    return this.#chunkBytes + this.#end - this.#pos
+    return this.#end - this.#pos
   }
 
   /** Prepends the number of bytes written since {@link size} was equal to `mark`. */
@@ -104,7 +103,7 @@ export class WireWriter {
 
   /** Writes a single-byte tag, that is, a tag below 128 (fields 1 to 15). */
   tag1(tag: number): void {
-    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#makeRoom()
     this.#bytes[--this.#pos] = tag
   }
 
@@ -113,14 +112,14 @@ export class WireWriter {
   }
 
   uint32(value: number): void {
-    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#makeRoom()
     if (value >= 0 && value < 0x80 && value === (value | 0)) this.#bytes[--this.#pos] = value
     else if (value !== value >>> 0) throw protoEncodeError('uint32', value)
     else this.#varint(value, 0)
   }
 
   int32(value: number): void {
-    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#makeRoom()
     if (value !== (value | 0)) throw protoEncodeError('int32', value)
     if (value >= 0 && value < 0x80) this.#bytes[--this.#pos] = value
     else this.#varint(value >>> 0, value < 0 ? 0xffffffff : 0)
@@ -132,33 +131,33 @@ export class WireWriter {
   }
 
   bool(value: boolean): void {
-    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#makeRoom()
     this.#bytes[--this.#pos] = value ? 1 : 0
   }
 
   uint64Number(value: number): void {
-    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#makeRoom()
     if (value >= 0 && value < 0x80 && value === (value | 0)) this.#bytes[--this.#pos] = value
     else if (value >= 0 && Number.isSafeInteger(value)) this.#varint(value >>> 0, Math.floor(value / twoPow32))
     else throw protoEncodeError('uint64 below 2^53', value)
   }
 
   int64Number(value: number): void {
-    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#makeRoom()
     if (value >= 0 && value < 0x80 && value === (value | 0)) this.#bytes[--this.#pos] = value
     else if (Number.isSafeInteger(value)) this.#varint(value >>> 0, Math.floor(value / twoPow32) >>> 0)
     else throw protoEncodeError('int64 between -2^53 and 2^53', value)
   }
 
   uint64(value: bigint): void {
-    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#makeRoom()
     scratchUint64[0] = value
     if (scratchUint64[0] !== value) throw protoEncodeError('uint64', value)
     this.#varint(scratchUint32[lowWordIndex]!, scratchUint32[highWordIndex]!)
   }
 
   int64(value: bigint): void {
-    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#makeRoom()
     scratchInt64[0] = value
     if (scratchInt64[0] !== value) throw protoEncodeError('int64', value)
     this.#varint(scratchUint32[lowWordIndex]!, scratchUint32[highWordIndex]!)
@@ -166,7 +165,7 @@ export class WireWriter {
 
   fixed32(value: number): void {
     if (value !== value >>> 0) throw protoEncodeError('fixed32', value)
-    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#makeRoom()
     const bytes = this.#bytes
     const pos = this.#pos - 4
     bytes[pos] = value & 0xff
@@ -185,13 +184,13 @@ export class WireWriter {
   }
 
   double(value: number): void {
-    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#makeRoom()
     this.#pos -= 8
     new DataView(this.#bytes.buffer, this.#pos, 8).setFloat64(0, value, true)
   }
 
   float(value: number): void {
-    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#makeRoom()
     this.#pos -= 4
     new DataView(this.#bytes.buffer, this.#pos, 4).setFloat32(0, value, true)
   }
@@ -199,14 +198,12 @@ export class WireWriter {
   /** Writes a byte string and its length. */
   bytes(value: Uint8Array): void {
     const length = value.length
-    if (length >= minDirectCopyBytes) {
-      this.#sealChunk()
-      this.#chunks.push(value)
-      this.#chunkBytes += length
+    if (length >= this.#minSkippedBytes) {
+      this.#skip(length)
       this.uint32(length)
       return
     }
-    if (this.#pos < maxPrimitiveBytes + length) this.#grow(maxPrimitiveBytes + length)
+    if (this.#pos < maxPrimitiveBytes + length) this.#makeRoom()
     const pos = this.#pos - length
     const bytes = this.#bytes
     if (length <= maxLoopCopyBytes) for (let at = 0; at < length; at++) bytes[pos + at] = value[at]!
@@ -217,29 +214,25 @@ export class WireWriter {
 
   /** Writes a string as UTF-8, and its length. */
   string(value: string): void {
-    // A UTF-16 unit is at most three bytes of UTF-8.
-    const maxLength = value.length * 3
-    if (this.#pos < maxPrimitiveBytes + maxLength) this.#grow(maxPrimitiveBytes + maxLength)
-    const bytes = this.#bytes
-    const pos = this.#pos - value.length
-    let at = value.length - 1
-    for (; at >= 0; at--) {
-      const unit = value.charCodeAt(at)
-      if (unit >= 0x80) break
-      bytes[pos + at] = unit
+    const length = value.length
+    if (length < minLongBytes) {
+      if (this.#pos < maxPrimitiveBytes + length) this.#makeRoom()
+      const bytes = this.#bytes
+      const pos = this.#pos - length
+      let at = length - 1
+      for (; at >= 0; at--) {
+        const unit = value.charCodeAt(at)
+        if (unit >= 0x80) break
+        bytes[pos + at] = unit
+      }
+      if (at < 0) {
+        this.#pos = pos
+        this.uint32(length)
+        return
+      }
     }
-    if (at < 0) {
-      this.#pos = pos
-      this.uint32(value.length)
-      return
-    }
-    // The string is not ASCII, so its encoded length is unknown. Encode it into a range of the worst-case size, then
-    // move it to the end of that range, so that it is adjacent to the bytes already written.
-    const start = this.#pos - maxLength
-    const { written } = utf8.encodeInto(value, bytes.subarray(start, this.#pos))
-    bytes.copyWithin(this.#pos - written, start, start + written)
-    this.#pos -= written
-    this.uint32(written)
+    // The string is long, or not ASCII.
+    this.bytes(utf8.encode(value))
   }
 
   #varint(low: number, high: number): void {
@@ -279,23 +272,18 @@ export class WireWriter {
     bytes[pos] = remaining
   }
 
-  /** Moves the bytes in the scratch buffer to the chunk list. The free space before them is used for further writes. */
-  #sealChunk(): void {
-    if (this.size > maxEncodedBytes) {
-      this.reset()
-      throw protoTooLargeError()
-    }
-    const length = this.#end - this.#pos
-    if (length === 0) return
-    this.#chunks.push(this.#bytes.subarray(this.#pos, this.#end))
-    this.#chunkBytes += length
-    this.#end = this.#pos
+  /** Counts `length` bytes without keeping them, which makes a second pass necessary. */
+  #skip(length: number): void {
+    this.#end += length
+    this.#minSkippedBytes = 0
+    if (this.size > maxEncodedBytes) throw protoTooLargeError()
   }
 
-  #grow(neededBytes: number): void {
-    this.#sealChunk()
-    this.#bytes = new Uint8Array(Math.max(Math.min(this.#bytes.length * 2, maxRetainedScratchBytes), neededBytes))
-    this.#end = this.#bytes.length
-    this.#pos = this.#end
+  /** Empties the scratch buffer. The buffer of the second pass always has room. */
+  #makeRoom(): void {
+    if (this.#bytes !== this.#scratch) return
+    const usedBytes = scratchBytes - this.#pos
+    this.#pos = scratchBytes
+    this.#skip(usedBytes)
   }
 }

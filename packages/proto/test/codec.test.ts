@@ -1,3 +1,4 @@
+import { MiB } from '@stratakv/core'
 import { type DecodeErrorReason, maxNestingDepth, ProtoDecodeError, tikvMethods } from '@stratakv/proto'
 import { Entry } from '@stratakv/proto/eraftpb'
 import { type RequestOp, TxnRequest } from '@stratakv/proto/etcdserverpb'
@@ -13,11 +14,11 @@ import {
   RawScanResponse,
   TimeDetailV2,
 } from '@stratakv/proto/kvrpcpb'
-import { BucketStats, Peer, Region, StoreLabel } from '@stratakv/proto/metapb'
+import { BucketStats, Peer, Region, Store, StoreLabel } from '@stratakv/proto/metapb'
 import { GetOperatorResponse, LoadGlobalConfigResponse } from '@stratakv/proto/pdpb'
 import { BatchCommandsRequest, BatchCommandsResponse } from '@stratakv/proto/tikvpb'
 import { RemoteParentSpan, TraceContext } from '@stratakv/proto/tracepb'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 
 const bytesOf = (...values: number[]): Uint8Array => Uint8Array.from(values)
 
@@ -55,6 +56,49 @@ describe('a message', () => {
         kvs.map(({ key, value }) => [key[0], value.length, value.at(0), value.at(-1)]),
       )
     }
+  })
+
+  it('is encoded with no more memory than its own size, however many small values it has', () => {
+    const pair = KvPair.create({ key: bytesOf(1), value: new Uint8Array(240) })
+    const response = RawScanResponse.create({ kvs: Array(100_000).fill(pair) })
+    let allocatedBytes = 0
+    const counting = new Proxy(Uint8Array, {
+      construct(target, args) {
+        const array = Reflect.construct(target, args) as Uint8Array
+        allocatedBytes += array.length
+        return array
+      },
+    })
+    vi.stubGlobal('Uint8Array', counting)
+    onTestFinished(() => void vi.unstubAllGlobals())
+
+    const encoded = RawScanResponse.encode(response)
+
+    expect(allocatedBytes).toBe(encoded.length)
+  })
+
+  it.each([
+    ['short ASCII strings', 'a', 10, 200_000],
+    ['short strings that are not ASCII', 'aé€😀', 10, 20_000],
+    ['long ASCII strings', 'a', 2_000_000, 2],
+    ['long strings that are not ASCII', 'aé€😀', 200_000, 2],
+  ])('carries over a MiB of %s', (_, text, repeatCount, labelCount) => {
+    const labels = Array.from({ length: labelCount }, (_, index) =>
+      StoreLabel.create({ key: `${index}`, value: text.repeat(repeatCount) }),
+    )
+
+    const encoded = Store.encode(Store.create({ labels }))
+
+    expect(encoded.length).toBeGreaterThan(MiB(1))
+    expect(Store.decode(encoded).labels).toEqual(labels)
+  })
+
+  it('is rejected above 512 MiB, which does not affect the next message', () => {
+    const pair = KvPair.create({ value: new Uint8Array(MiB(1)) })
+    const tooLarge = RawScanResponse.create({ kvs: Array(512).fill(pair) })
+
+    expect(() => RawScanResponse.encode(tooLarge)).toThrow(expect.objectContaining({ code: 'PROTO_TOO_LARGE' }))
+    expect([...Region.encode(Region.create({ id: 1 }))]).toEqual([8, 1])
   })
 
   it('carries the largest timestamp and the largest safe id', () => {
