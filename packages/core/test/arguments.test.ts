@@ -51,9 +51,14 @@ describe.each(['object', 'having'] as const)('is.%s', (kind) => {
     for (const value of withSurplus) expect(create()(value) === undefined).toBe(kind === 'having')
   })
 
-  it('gives the same results after many calls', () => {
+  it('keeps no state between calls: a used check gives the same results as a new one', () => {
+    const values = [...matching, ...mismatching, ...withSurplus]
     const used = create()
-    for (let call = 0; call < 1000; call++) used(valid)
-    for (const value of [...matching, ...mismatching, ...withSurplus]) expect(used(value)).toEqual(create()(value))
+    for (const earlier of values) {
+      for (const value of values) {
+        used(earlier)
+        expect(used(value)).toEqual(create()(value))
+      }
+    }
   })
 })

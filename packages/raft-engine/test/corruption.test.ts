@@ -195,9 +195,10 @@ describe('a corrupt log', () => {
       const disk = newDisk(1)
       await writeLog(disk)
       const last = (await appendSeqs(disk)).at(-1)!
+      const futureVersion = 3
       // The version is the last field of the shortest header.
       const headerBytes = fileHeaderBytes(1)
-      await edit(disk, fileName(last), (bytes) => bytes.slice(0, headerBytes).with(headerBytes - 1, 3))
+      await edit(disk, fileName(last), (bytes) => bytes.slice(0, headerBytes).with(headerBytes - 1, futureVersion))
       expect(await outcome(disk, mode)).toBe('error')
     }
   })

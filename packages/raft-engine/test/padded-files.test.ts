@@ -6,11 +6,13 @@ import { naiveBatch } from './format/naive-batch.ts'
 import { directory, diskWith, entries, fileBytes, pathOf, payload, writeFile } from './tools/log-fixture.ts'
 
 const alignment = 256
+/** The offset of the alignment: it is the field that version 2 adds after the header of version 1. */
+const alignmentAt = fileHeaderBytes(1)
 
 /** A file of version 2 with an alignment. The last batch follows the one before it without padding. */
 function paddedFile(): Uint8Array {
   const header = fileBytes({ seq: 1, batches: [] })
-  new DataView(header.buffer).setBigUint64(61, BigInt(alignment))
+  new DataView(header.buffer).setBigUint64(alignmentAt, BigInt(alignment))
   const pad = (bytes: Uint8Array) => Uint8Array.from([...bytes, ...new Uint8Array(alignment - bytes.length)])
   const [first, second, third] = [entries(1, 1, 2), entries(1, 3, 3), entries(1, 4, 4)].map((item) =>
     naiveBatch([item], 1),

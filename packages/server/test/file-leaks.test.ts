@@ -35,14 +35,16 @@ describe.runIf(canListOpenFiles)('on the local disk', () => {
     mkdirSync(`${template}/kv`)
     for (const name of ['LOCK', 'kv/1.sst', 'kv/2.sst', 'kv/CURRENT']) writeFileSync(`${template}/${name}`, '')
     const scenario = async (directory: string) => (await createReadOnlyCopy(directory)).remove()
-    expect(await expectNoLeakAtAnyNodeFsFault(scenario, template)).toBeGreaterThan(10)
+    const callCount = await expectNoLeakAtAnyNodeFsFault(scenario, template)
+    expect(callCount, 'file calls that were made to fail').toBeGreaterThan(10)
   })
 
   it('saving the configuration leaks no file at any fault', async () => {
     const template = temporaryDirectory()
     writeFileSync(`${template}/node.toml`, '')
     const scenario = (directory: string) => saveConfigFile(`${directory}/node.toml`, new Map([['log.level', 'warn']]))
-    expect(await expectNoLeakAtAnyNodeFsFault(scenario, template)).toBeGreaterThan(5)
+    const callCount = await expectNoLeakAtAnyNodeFsFault(scenario, template)
+    expect(callCount, 'file calls that were made to fail').toBeGreaterThan(5)
   })
 
   it('a directory with a long path leaks no socket at any fault', async () => {
@@ -50,6 +52,7 @@ describe.runIf(canListOpenFiles)('on the local disk', () => {
     const template = temporaryDirectory()
     mkdirSync(`${template}/${name}`)
     const scenario = async (directory: string) => (await listenInDirectory(`${directory}/${name}`)).close()
-    expect(await expectNoLeakAtAnyNodeFsFault(scenario, template)).toBeGreaterThan(4)
+    const callCount = await expectNoLeakAtAnyNodeFsFault(scenario, template)
+    expect(callCount, 'file calls that were made to fail').toBeGreaterThan(4)
   })
 })

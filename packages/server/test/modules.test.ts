@@ -452,28 +452,31 @@ describe('services and routes', () => {
     expect((await node.serve()).status).toBeUndefined()
   })
 
-  it.each(['status', 'pd'] as const)('applies the access level of each route on the %s port', async (port) => {
-    const levels: (HttpAccess | undefined)[] = ['anyone', 'scrapers', 'pd-clients', 'admin', undefined]
-    const routes = levels.map((access) => route(`/${access}`, { port: 'all', ...(access && { access }) }))
-    const modules = [routing('routes', ...routes), named('auth', (node) => node.auth)]
-    await using served = await serveTestNode({ ...withStatusPort, 'dashboard.access': 'token' }, { modules })
-    const auth = served.node.module<ModuleContext['auth']>('auth')
-    const refusals = async (headers: Record<string, string>) => {
-      const refused: Record<string, number> = {}
-      for (const { path } of routes) {
-        const { status } = await fetch(`http://${served.endpoints[port]}${path}`, { headers })
-        if (status !== 200) refused[path] = status
+  it.each(['status', 'pd'] as const)(
+    'requires the token or a session only for admin routes on the %s port',
+    async (port) => {
+      const levels: (HttpAccess | undefined)[] = ['anyone', 'scrapers', 'pd-clients', 'admin', undefined]
+      const routes = levels.map((access) => route(`/${access}`, { port: 'all', ...(access && { access }) }))
+      const modules = [routing('routes', ...routes), named('auth', (node) => node.auth)]
+      await using served = await serveTestNode({ ...withStatusPort, 'dashboard.access': 'token' }, { modules })
+      const auth = served.node.module<ModuleContext['auth']>('auth')
+      const refusals = async (headers: Record<string, string>) => {
+        const refused: Record<string, number> = {}
+        for (const { path } of routes) {
+          const { status } = await fetch(`http://${served.endpoints[port]}${path}`, { headers })
+          if (status !== 200) refused[path] = status
+        }
+        return refused
       }
-      return refused
-    }
-    expect(auth.isRequired(port)).toBe(true)
-    // A route without an access level is for administrators.
-    expect(await refusals({})).toEqual({ '/admin': 401, '/undefined': 401 })
-    expect(await refusals({ authorization: `Bearer ${await auth.token()}` })).toEqual({})
-    const cookie = (await auth.createSession(await auth.token()))!.split(';')[0]!
-    expect(await refusals({ cookie })).toEqual({})
-    expect(await auth.createSession('wrong')).toBeUndefined()
-  })
+      expect(auth.isRequired(port)).toBe(true)
+      // A route without an access level is for administrators.
+      expect(await refusals({}), 'without credentials').toEqual({ '/admin': 401, '/undefined': 401 })
+      expect(await refusals({ authorization: `Bearer ${await auth.token()}` }), 'with the token').toEqual({})
+      const cookie = (await auth.createSession(await auth.token()))!.split(';')[0]!
+      expect(await refusals({ cookie }), 'with a session').toEqual({})
+      expect(await auth.createSession('wrong'), 'a wrong token gets no session').toBeUndefined()
+    },
+  )
 
   it.each(['first', 'last'])('prefers the more specific route when it comes %s', async (position) => {
     const expected = {

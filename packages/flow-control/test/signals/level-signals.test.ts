@@ -61,5 +61,7 @@ it.runIf(canListOpenFiles)('leaks no file at any fault', async () => {
   await db.open()
   await db.close()
   const read = async (location: string) => levelSignals({ location, status: 'open' })
-  expect(await expectNoLeakAtAnyNodeFsFault(read, db.location), 'faults injected').toBeGreaterThan(3)
+  // The sweep makes each file call fail in turn, and fails at a leak.
+  const failedCallCount = await expectNoLeakAtAnyNodeFsFault(read, db.location)
+  expect(failedCallCount, 'file calls on CURRENT and the MANIFEST that were made to fail').toBeGreaterThan(3)
 })

@@ -200,13 +200,16 @@ describe('items that pass the checksum', () => {
   })
 
   it('report no entries if the entry count is 0', () => {
-    expect(read(footerOf(2, region, tag.entries, 0, clean))).toBeUndefined()
+    const [itemCount, entryCount] = [2, 0]
+    expect(read(footerOf(itemCount, region, tag.entries, entryCount, clean))).toBeUndefined()
     expect(calls).toEqual(['clean 5'])
   })
 
   it('may compact past every index', () => {
     const compact = (regionId: number, index: bigint) => [regionId, ...tag.compact, ...varint(index)]
-    expect(read(footerOf(2, compact(5, 2n ** 64n - 1n), compact(6, 2n ** 53n - 1n)))).toBeUndefined()
+    const [maxUint64, maxSafeInteger] = [2n ** 64n - 1n, 2n ** 53n - 1n]
+    const items = [compact(5, maxUint64), compact(6, maxSafeInteger)]
+    expect(read(footerOf(items.length, ...items))).toBeUndefined()
     expect(calls).toEqual([`compact 5 ${Number.MAX_SAFE_INTEGER}`, `compact 6 ${Number.MAX_SAFE_INTEGER}`])
   })
 
@@ -221,12 +224,17 @@ describe('items that pass the checksum', () => {
 
   it('may have more entries than any previous batch', () => {
     const reader = new BatchReader(checksum)
-    for (const count of [1, 100, 70_000, 3]) {
+    const [itemCount, firstIndex, signature, maxEntriesBytes] = [1, 1, 0, 1 << 20]
+    // The reader's buffer starts with room for 64 end offsets, and is not kept once it has grown above 65,536.
+    const [aboveInitialCapacity, aboveRetainedCapacity] = [100, 70_000]
+    for (const count of [1, aboveInitialCapacity, aboveRetainedCapacity, 3]) {
       const ends = Array.from({ length: count }, (_, at) => varint(BigInt(at))).flat()
       calls.length = 0
-      const footer = footerOf(1, region, tag.entries, varint(BigInt(count)), 1, ends)
-      expect(reader.readItems(footer, 0, 1 << 20, visitor)).toBeUndefined()
-      expect(calls).toEqual([`entries 5 1 0 ${Array.from({ length: count }, (_, at) => at).join()}`])
+      const footer = footerOf(itemCount, region, tag.entries, varint(BigInt(count)), firstIndex, ends)
+      expect(reader.readItems(footer, signature, maxEntriesBytes, visitor)).toBeUndefined()
+      expect(calls).toEqual([
+        `entries ${region} ${firstIndex} 0 ${Array.from({ length: count }, (_, at) => at).join()}`,
+      ])
     }
   })
 

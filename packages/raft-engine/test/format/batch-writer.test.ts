@@ -114,10 +114,13 @@ describe('a batch writer', () => {
       writer.addEntries(1, 1, [new Uint8Array(bytes)])
       expect(writer.seal()).toMatchObject({ compression, entriesBytes: bytes })
     }
-    const off = writerOf(8 * MiB, { compressionThresholdBytes: 0 }).writer
-    off.begin()
-    off.addEntries(1, 1, [new Uint8Array(100 * KiB)])
-    expect(off.seal().compression).toBe('none')
+  })
+
+  it('never compresses with a threshold of 0', () => {
+    const { writer } = writerOf(8 * MiB, { compressionThresholdBytes: 0 })
+    writer.begin()
+    writer.addEntries(1, 1, [new Uint8Array(100 * KiB)])
+    expect(writer.seal().compression).toBe('none')
   })
 
   it('releases memory above 8 MiB on reset', () => {

@@ -171,8 +171,13 @@ describe('opening', () => {
 
   it('leaves foreign keys alone', async () => {
     const engine = createMemoryEngine()
-    // TiKV's apply state, and three that only look like ours.
-    const foreign = ['01020000000000000001' + '03', '0102', '0102000000000000000101FF', '0103000000000000000101']
+    // A key of the log starts with the prefix 0102, a region id of 8 bytes, and a suffix of 1 byte.
+    const foreign = [
+      '0102000000000000000103', // TiKV's apply state, with the suffix 03.
+      '0102', // Only the prefix.
+      '0102000000000000000101FF', // The suffix of an entry, but an index of 1 byte instead of 8.
+      '0103000000000000000101', // Another prefix.
+    ]
     const fromHex = (hex: string) => Uint8Array.from(hex.match(/../g)!, (byte) => Number.parseInt(byte, 16))
     await engine.write(
       foreign.map((hex) => ({ type: 'put', cf: 'raft', key: fromHex(hex), value: bytes('x') })),
@@ -206,6 +211,7 @@ describe('opening', () => {
           await log.write(changes, unsynced)
           // The write takes effect before its range deletes run.
           await log.sync()
+          // Recovery finds the previous state before the write's first engine operation, and the new state after it.
           states.push({ operationCount: before, state: states.at(-1)?.state ?? [] })
           states.push({ operationCount: before + 1, state: model.describe() })
         }

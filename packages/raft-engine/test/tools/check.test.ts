@@ -130,19 +130,20 @@ describe('checkLog', () => {
 
   it('detects corruption followed by valid batches, and the resulting hole', async () => {
     const disk = await diskWith(first, second)
-    const offsets = batchOffsets(second)
+    const [damagedAt, nextValidAt, entry6At] = batchOffsets(second)
     // Damages the footer of the batch with the entries 4 and 5 of region 1.
-    await flipBit(disk, pathOf(second), offsets[1]! - 2)
+    const inDamagedFooter = nextValidAt! - 2
+    await flipBit(disk, pathOf(second), inDamagedFooter)
     const report = await check(disk)
     expect(report.findings).toMatchObject([
-      { severity: 'error', code: 'batch', path: pathOf(second), offset: offsets[0] },
-      { severity: 'error', code: 'hole', path: pathOf(second), offset: offsets[2] },
+      { severity: 'error', code: 'batch', path: pathOf(second), offset: damagedAt },
+      { severity: 'error', code: 'hole', path: pathOf(second), offset: entry6At },
     ])
-    expect(report.findings[0]!.detail).toContain(`next valid batch is at offset ${offsets[1]}`)
+    expect(report.findings[0]!.detail).toContain(`next valid batch is at offset ${nextValidAt}`)
     expect(report.holes).toEqual([
-      { regionId: 1, lastGoodIndex: 3, nextIndex: 6, path: pathOf(second), offset: offsets[2] },
+      { regionId: 1, lastGoodIndex: 3, nextIndex: 6, path: pathOf(second), offset: entry6At },
     ])
-    expect(report.batchCount).toBe(4)
+    expect(report.batchCount, 'all five batches but the damaged one').toBe(4)
   })
 
   it('detects corruption at the end of a file that is not the last', async () => {
@@ -206,15 +207,16 @@ describe('checkLog', () => {
     expect((await check(await diskWith(log))).findings).toEqual([])
   })
 
-  it('reads entries as LZ4, and padding between batches', async () => {
+  it('accepts LZ4 batches with padding between them', async () => {
     const raw = new Uint8Array(400).fill(9)
     const block = createReferenceCompressor().compress(raw)
-    expect(block.length).toBeGreaterThan(0)
-    expect(block.length).toBeLessThan(raw.length / 10)
+    expect(block.length, 'the fixture has an LZ4 block').toBeGreaterThan(0)
+    expect(block.length, 'the fixture is compressed').toBeLessThan(raw.length / 10)
     const disk = await diskWith()
     const batch = compressedBatch(raw.length, block)
     const header = fileBytes({ seq: 1, batches: [] })
-    const [alignmentAt, alignment] = [61, 256]
+    // The alignment is the field that version 2 adds after the header of version 1.
+    const [alignmentAt, alignment] = [fileHeaderBytes(1), 256]
     new DataView(header.buffer).setBigUint64(alignmentAt, BigInt(alignment))
     const file = Uint8Array.from([
       ...header,

@@ -24,7 +24,10 @@ import {
 } from './log-fixture.ts'
 
 const first: FixtureFile = { seq: 1, batches: [[entries(1, 1, 3)], [entries(2, 7, 9), put(2, 'k', 'v')]] }
-const second: FixtureFile = { seq: 2, batches: [[entries(1, 4, 5)], [entries(2, 10, 12)], [entries(1, 6, 6)]] }
+const batchWithEntries4And5 = [entries(1, 4, 5)]
+const batchOfRegion2 = [entries(2, 10, 12)]
+const batchWithEntry6 = [entries(1, 6, 6)]
+const second: FixtureFile = { seq: 2, batches: [batchWithEntries4And5, batchOfRegion2, batchWithEntry6] }
 const nothingToDo = { files: [], quarantined: [], unresolved: [] }
 const dropAll: Item = { type: 'compact', regionId: 1, index: Number.MAX_SAFE_INTEGER }
 
@@ -76,13 +79,13 @@ describe('repair', () => {
 
   it('requires a rule for a hole in the middle', async () => {
     const disk = await diskWith(first, second)
-    const offsets = batchOffsets(second)
+    const [damagedAt, , entry6At] = batchOffsets(second)
     await damageFirstBatchOfSecond(disk)
     const skip = { onCorruption: 'skip' as const }
     const planned = await plan(disk, skip)
-    expect(planned.files).toMatchObject([{ actions: [{ kind: 'skip', offset: offsets[0] }] }])
+    expect(planned.files).toMatchObject([{ actions: [{ kind: 'skip', offset: damagedAt }] }])
     expect(planned.unresolved).toEqual([
-      { regionId: 1, lastGoodIndex: 3, nextIndex: 6, path: pathOf(second), offset: offsets[2] },
+      { regionId: 1, lastGoodIndex: 3, nextIndex: 6, path: pathOf(second), offset: entry6At },
     ])
     const before = await contentsOf(disk)
     await expect(applyRepair({ fileSystem: disk }, planned)).rejects.toHaveProperty(
@@ -92,7 +95,7 @@ describe('repair', () => {
     expect(await contentsOf(disk)).toEqual(before)
 
     await repair(disk, { ...skip, rules: [parseRepairRule('hole:drop-incoming queue=append regions=1')] })
-    expect(await readFile(disk, pathOf(second))).toEqual(fileBytes({ ...second, batches: [second.batches[1]!] }))
+    expect(await readFile(disk, pathOf(second))).toEqual(fileBytes({ ...second, batches: [batchOfRegion2] }))
     expect(await isHealthy(disk)).toBe(true)
   })
 
@@ -100,7 +103,7 @@ describe('repair', () => {
     const disk = await diskWith(first, second)
     await damageFirstBatchOfSecond(disk)
     await repair(disk, { onCorruption: 'skip', rules: [{ on: 'hole', action: 'drop-existing' }] })
-    const batches = [second.batches[1]!, [dropAll, ...second.batches[2]!]]
+    const batches = [batchOfRegion2, [dropAll, ...batchWithEntry6]]
     expect(await readFile(disk, pathOf(second))).toEqual(fileBytes({ ...second, batches }))
     expect(await isHealthy(disk)).toBe(true)
   })
@@ -118,16 +121,17 @@ describe('repair', () => {
     const planned = await plan(disk)
     expect(planned.files).toMatchObject([{ actions: [{ kind: 'drop-batch', offset: batchOffsets(second)[1] }] }])
     await repair(disk)
-    const batches = [second.batches[0]!, second.batches[2]!]
+    const batches = [batchWithEntries4And5, batchWithEntry6]
     expect(await readFile(disk, pathOf(second))).toEqual(fileBytes({ ...second, batches }))
   })
 
   it('removes items from batches by region, queue and kind', async () => {
+    const batchWithEntries = [entries(1, 1, 3), entries(2, 1, 3), put(1, 'k', 'v')]
     const log: FixtureFile = {
       seq: 1,
       version: 1,
       batches: [
-        [entries(1, 1, 3), entries(2, 1, 3), put(1, 'k', 'v')],
+        batchWithEntries,
         [
           { type: 'clean', regionId: 2 },
           { type: 'clean', regionId: 1 },
@@ -150,7 +154,7 @@ describe('repair', () => {
     )
     // The rule for entries applies only to the append queue.
     expect(await readFile(disk, pathOf(rewritten))).toEqual(
-      fileBytes({ ...rewritten, batches: [log.batches[0]!, cleanOfRegion2] }),
+      fileBytes({ ...rewritten, batches: [batchWithEntries, cleanOfRegion2] }),
     )
   })
 

@@ -122,7 +122,7 @@ describe('the Raft log', () => {
     await scenario.end()
   })
 
-  it('stays bounded, on disk and in memory, on a follower that applies slowly', async () => {
+  it('holds a bounded number of unapplied bytes on a follower that applies slowly', async () => {
     const maxBytes = 20 * valueBytes
     const scenario = await start({ maxBytes })
     const speedUp = slowDownApply(scenario, 3)
@@ -170,6 +170,7 @@ describe('a replica with a backlog to apply', () => {
 
   it('is passed over when the leader shuts down', async () => {
     const scenario = await startWithBacklog()
+    // Puts store 2 at a disadvantage: the leader learns its applied index only from its append responses.
     scenario.cluster.network.isLost = ({ from, message }) => from.storeId === 2 && message.type === 'heartbeat-response'
     await put(scenario, 'last')
     await scenario.cluster.clock.settle(scenario.on(1).store.evictLeaders(1000), electionMs)

@@ -51,7 +51,9 @@ describe('a store that is about to close', () => {
   })
 
   it('spreads them over the other stores', async () => {
-    const { cluster, leader } = await startWithLeader(30_000)
+    // Stores take turns as targets only once they have been reachable for 10 s.
+    const stableUptimeMs = 30_000
+    const { cluster, leader } = await startWithLeader(stableUptimeMs)
     const { replica } = cluster.leaderOf(1)!
     const parts = ['b', 'c', 'd'].map((key, at) => {
       const regionId = 10 * (at + 1)
@@ -59,7 +61,9 @@ describe('a store that is about to close', () => {
     })
     const split = { type: 'split', requests: parts, rightDerive: true } as const
     await cluster.clock.settle(replica.propose({ epoch: replica.region.epoch, body: split }), 5000)
-    await cluster.clock.advance(30_000)
+    // Ample time for the new regions to elect their leaders, and for their followers to catch up.
+    const settleAfterSplitMs = 30_000
+    await cluster.clock.advance(settleAfterSplitMs)
     const regionIds = [1, ...parts.map(({ regionId }) => regionId)]
     const leaders = () => regionIds.map((id) => cluster.leaderOf(id)!.store.id)
     expect(leaders()).toEqual(regionIds.map(() => leader.id))

@@ -20,6 +20,8 @@ const options = {
   logGc: { intervalMs: 1e9, threshold: 50, maxCount: 1e4, maxBytes: 1e6, maxStoreBytes: 2 ** 40, maxReserveRounds: 6 },
 }
 const versionAfterSplit = 2
+/** A candidate's last index that is beyond every log in these tests, so its log is no reason to refuse it a vote. */
+const upToDateIndex = 99
 
 /** The state in the region's record on store 4. */
 async function stateOn4(scenario: Scenario, regionId = 1) {
@@ -105,7 +107,7 @@ describe('a restart', () => {
     await scenario.restart(3)
     const { term, meta } = scenario.replica(3)!
     const vote = toPeerMessage(
-      raftMessage({ type: 'vote', from: 102, to: 103, term: term + 1, index: 99, logTerm: term }),
+      raftMessage({ type: 'vote', from: 102, to: 103, term: term + 1, index: upToDateIndex, logTerm: term }),
       scenario.replica(2)!,
       meta,
     )
@@ -130,17 +132,19 @@ describe('an uninitialized peer that has received a message from a leader', () =
     scenario.isolate(4)
     await scenario.run(20)
     await scenario.restart(4)
-    scenario
-      .on(4)
-      .store.receive(
-        toPeerMessage(
-          raftMessage({ type: 'vote', from: 102, to: 104, term: term + 1, index: 99, logTerm: term }),
-          scenario.replica(2)!,
-          meta,
-        ),
-      )
+    const vote = toPeerMessage(
+      raftMessage({ type: 'vote', from: 102, to: 104, term: term + 1, index: upToDateIndex, logTerm: term }),
+      scenario.replica(2)!,
+      meta,
+    )
+    scenario.on(4).store.receive(vote)
     await scenario.run(20)
-    expect(scenario.replica(4)!.term).toBe(term)
+    expect(scenario.replica(4)!.term, 'after a request during the lease').toBe(term)
+
+    await scenario.run(electionMs)
+    scenario.on(4).store.receive(vote)
+    await scenario.run(20)
+    expect(scenario.replica(4)!.term, 'after the same request once the lease has ended').toBe(term + 1)
     await scenario.end()
   })
 })
@@ -171,7 +175,14 @@ describe('the vote of an uninitialized peer', () => {
      * older peer, or arrive during the lease.
      */
     const requestVote = async ({ voter: id, candidate: candidateId }: { voter: number; candidate: number }) => {
-      const vote = raftMessage({ type: 'vote', from: candidateId, to: id, term: term + 1, index: 99, logTerm: term })
+      const vote = raftMessage({
+        type: 'vote',
+        from: candidateId,
+        to: id,
+        term: term + 1,
+        index: upToDateIndex,
+        logTerm: term,
+      })
       for (let attempt = 0; attempt < 3; attempt++) {
         scenario
           .on(4)
@@ -371,17 +382,19 @@ describe('a split that is applied after messages have created the new peer', () 
     await applySplit()
     await scenario.until(() => scenario.replica(4, 2)!.isInitialized)
     const { term, meta } = scenario.replica(4, 2)!
-    scenario
-      .on(4)
-      .store.receive(
-        toPeerMessage(
-          raftMessage({ type: 'vote', from: 202, to: 204, term: term + 1, index: 99, logTerm: term }),
-          scenario.replica(2, 2)!,
-          meta,
-        ),
-      )
+    const vote = toPeerMessage(
+      raftMessage({ type: 'vote', from: 202, to: 204, term: term + 1, index: upToDateIndex, logTerm: term }),
+      scenario.replica(2, 2)!,
+      meta,
+    )
+    scenario.on(4).store.receive(vote)
     await scenario.run(20)
-    expect(scenario.replica(4, 2)!.term).toBe(term)
+    expect(scenario.replica(4, 2)!.term, 'after a request during the lease').toBe(term)
+
+    await scenario.run(electionMs)
+    scenario.on(4).store.receive(vote)
+    await scenario.run(20)
+    expect(scenario.replica(4, 2)!.term, 'after the same request once the lease has ended').toBe(term + 1)
     await scenario.end()
   })
 
@@ -447,8 +460,13 @@ describe('a removed peer', () => {
     await scenario.remove(learner(104))
     const replica = scenario.replica(4)!
     // The new term is not persisted yet when the peer is destroyed.
+    const newTerm = 99
     replica.step(
-      toPeerMessage(raftMessage({ type: 'heartbeat', from: 101, to: 104, term: 99 }), scenario.leader(), replica.meta),
+      toPeerMessage(
+        raftMessage({ type: 'heartbeat', from: 101, to: 104, term: newTerm }),
+        scenario.leader(),
+        replica.meta,
+      ),
     )
     scenario.on(4).store.removeIfStale(scenario.leader().region)
     await scenario.run()

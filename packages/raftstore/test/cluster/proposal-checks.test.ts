@@ -215,6 +215,7 @@ describe('a merge', () => {
     await expect(scenario.merge()).rejects.toMatchObject({ code: 'RAFTSTORE_MERGE' })
 
     // It sends a snapshot. The late responses then make it replicate again, while the snapshot is still in flight.
+    // Appends to peer 103 are dropped, so that it lacks `c` and stays behind the snapshot.
     network.isLost = ({ to, message }) => to.id === 103 && message.type === 'append'
     await scenario.put('c')
     await scenario.run(20)

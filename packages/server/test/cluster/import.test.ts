@@ -8,33 +8,45 @@ import { becomesVoter, fastReplication, inMemory } from '../support/composition.
 
 const text = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toString()
 
-it('commits each region in one phase, and keeps the last value of a key across batches and chunks', async () => {
-  await using node = await StorageNode.open({ config: { 'storage.engine': 'memory', 'storage.api-version': 1 } })
-  const keyOf = (index: number) => `key ${1000 + ((index * 7919) % 500)}`
-  await node.import(Array.from({ length: 10 }, (_, index) => ({ key: keyOf(index), value: 'old' })))
-  await node.placementDriver.splitAndScatterRegions!([
-    encodeBytes(Buffer.from('key 1100')),
-    encodeBytes(Buffer.from('key 1333')),
-  ])
-  // The client learns of the new regions.
-  for (const key of ['key 1000', 'key 1200', 'key 1400']) await (await node.snapshot()).get(key)
-  let lockCount = 0
-  node.store.observe({
-    onWrite(_, { changes }) {
-      lockCount += changes.filter(({ cf }) => cf === 'lock').length
-    },
-  })
-  const pairs = Array.from({ length: 12_000 }, (_, index) => ({ key: keyOf(index), value: `${index}` }))
-  const counts: number[] = []
-  const onProgress = ({ count }: { count: number }) => counts.push(count)
-  expect(await node.import(pairs, { sortBufferBytes: KiB(2000), onProgress })).toBe(pairs.length)
-  const stored = new Map<unknown, unknown>()
-  for await (const { key, value } of (await node.snapshot()).scan()) stored.set(text(key), text(value))
-  expect(stored).toEqual(new Map(pairs.map(({ key, value }) => [key, value])))
-  expect(node.store.regions).toHaveLength(3)
-  expect(lockCount, 'a one-phase commit writes no locks').toBe(0)
-  expect(counts.at(-1), 'the last progress report').toBe(pairs.length)
-})
+// The pairs take about 0.9 MB in the sort buffer. A chunk ends when the buffer is full, and is committed in batches.
+it.each([
+  { across: 'the batches of one chunk', sortBufferBytes: KiB(2000) },
+  { across: 'several chunks', sortBufferBytes: KiB(400) },
+])(
+  'commits each region in one phase, and keeps the last value of a key across $across',
+  async ({ sortBufferBytes }) => {
+    await using node = await StorageNode.open({ config: { 'storage.engine': 'memory', 'storage.api-version': 1 } })
+    const [keyCount, writesPerKey] = [500, 24]
+    // Multiplying by a prime visits all keys, from `key 1000` to `key 1499`, in a scrambled order.
+    const keyOf = (index: number) => `key ${1000 + ((index * 7919) % keyCount)}`
+    await node.import(Array.from({ length: 10 }, (_, index) => ({ key: keyOf(index), value: 'old' })))
+    await node.placementDriver.splitAndScatterRegions!([
+      encodeBytes(Buffer.from('key 1100')),
+      encodeBytes(Buffer.from('key 1333')),
+    ])
+    // The client learns of the new regions.
+    for (const key of ['key 1000', 'key 1200', 'key 1400']) await (await node.snapshot()).get(key)
+    let lockCount = 0
+    node.store.observe({
+      onWrite(_, { changes }) {
+        lockCount += changes.filter(({ cf }) => cf === 'lock').length
+      },
+    })
+    const pairs = Array.from({ length: keyCount * writesPerKey }, (_, index) => ({
+      key: keyOf(index),
+      value: `${index}`,
+    }))
+    const counts: number[] = []
+    const onProgress = ({ count }: { count: number }) => counts.push(count)
+    expect(await node.import(pairs, { sortBufferBytes, onProgress })).toBe(pairs.length)
+    const stored = new Map<unknown, unknown>()
+    for await (const { key, value } of (await node.snapshot()).scan()) stored.set(text(key), text(value))
+    expect(stored, 'the last value of each key').toEqual(new Map(pairs.map(({ key, value }) => [key, value])))
+    expect(node.store.regions).toHaveLength(3)
+    expect(lockCount, 'a one-phase commit writes no locks').toBe(0)
+    expect(counts.at(-1), 'the last progress report counts overwritten pairs too').toBe(pairs.length)
+  },
+)
 
 it('stops at an invalid pair, a failed commit or an abort, with no write in flight', async () => {
   await using node = await StorageNode.open({ config: { 'storage.engine': 'memory' } })
