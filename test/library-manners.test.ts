@@ -23,13 +23,14 @@ const libraries = (packages as { name: string; directory: string; internal?: boo
 )
 
 /** Writes the files to an empty directory, and runs `main.mjs`. `status` is null after a timeout. */
-function run(files: Record<string, string>, timeout = 300_000) {
+function run(files: Record<string, string>, timeout = 300_000, extraEnv: NodeJS.ProcessEnv = {}) {
   const cwd = makeExampleDirectory(root)
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   for (const [name, code] of Object.entries(files)) writeFileSync(join(cwd, name), code)
 
   const args = ['--conditions=stratakv-source', '--import', loader, 'main.mjs']
-  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8', timeout })
+  const env = { ...process.env, ...extraEnv }
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd, env, encoding: 'utf8', timeout })
   return { status, output: stdout + stderr }
 }
 
@@ -59,9 +60,11 @@ it.each(libraries)(
   },
 )
 
-/** Removes the `using` declarations of an example, and the `close` calls at its end. */
+/** Removes the `using` declarations of an example, and the calls at its end that close, release or delete something. */
 const withoutCleanup = (code: string) =>
-  code.replaceAll(/\b(await )?using /g, 'const ').replace(/(\n(await )?\w+\.close\(\).*)+\s*$/, '\n')
+  code
+    .replaceAll(/\b(await )?using /g, 'const ')
+    .replace(/(\n(await )?(\w+\.close\(\)|\w+\.release\(\)|rm\().*)+\s*$/, '\n')
 
 /** A storage node or a Raft replica serves others, so it keeps the process alive until it is closed. */
 const startsServer = (code: string) => /StorageNode\.open\(|\.serve\(|startReplica\(/.test(code)
@@ -70,10 +73,18 @@ const services = libraries.filter(({ code }) => withoutCleanup(code) !== code &&
 it('the background services are among the examples that are run without closing them', () => {
   const names = services.map(({ name }) => name.replace('@stratakv/', ''))
   expect(names).toEqual(expect.arrayContaining(['flow-control', 'kv', 'profiler', 'raft-engine']))
+  expect(names).toEqual(expect.arrayContaining(['file-io', 'rocksdb-engine', 'sqlite-engine']))
 })
 
-it.each(services)('$name lets the process exit although it was not closed', ({ code }) => {
-  expect(run({ 'main.mjs': withoutCleanup(code) }, 60_000).status).toBe(0)
+it.each(services)('$name survives garbage collection and lets the process exit if it is not closed', ({ code }) => {
+  const main = `await import('./example.mjs')
+    for (let count = 0; count < 3; count++) await gc({ type: 'major', execution: 'async' })`
+  // As in an application, invariants are not checked. Temporary files go to the directory that `run` removes.
+  const env = { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --expose-gc`, STRATA_INVARIANTS: '', TMPDIR: '.' }
+
+  const { status, output } = run({ 'example.mjs': withoutCleanup(code), 'main.mjs': main }, 60_000, env)
+
+  expect(status, output).toBe(0)
 })
 
 it('a write that waits for a WriteThrottle keeps the process alive', () => {

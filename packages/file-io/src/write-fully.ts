@@ -1,6 +1,7 @@
 import { constants, write, writev } from 'node:fs'
-import { type FileHandle, open } from 'node:fs/promises'
+import type { FileHandle } from 'node:fs/promises'
 import { FileIoError } from '@stratakv/core'
+import { openHandle } from './file-handle.ts'
 
 type WriteCallback = (error: Error | null, byteCount: number) => void
 
@@ -25,7 +26,7 @@ export const defaultWriteSyscalls: WriteSyscalls = {
   async openDsync(fd) {
     if (process.platform !== 'linux') return undefined
     // This fails if /proc is not mounted. The caller then falls back to a write followed by a sync.
-    return open(`/proc/self/fd/${fd}`, constants.O_WRONLY | constants.O_DSYNC).catch(() => undefined)
+    return openHandle(`/proc/self/fd/${fd}`, constants.O_WRONLY | constants.O_DSYNC).catch(() => undefined)
   },
 }
 

@@ -36,7 +36,7 @@ const maxLoopCopyBytes = 24
  * precomputing sizes and moving the body.
  *
  * A message that outgrows the scratch buffer, or has a long byte string, is only measured in the first pass. A second
- * pass writes it into a buffer of its exact size. So encoding needs no memory besides the result.
+ * pass writes it into a buffer of its exact size. So byte strings are copied only into the result.
  */
 export class WireWriter {
   readonly #scratch = new Uint8Array(scratchBytes)

@@ -4,12 +4,18 @@ import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { crc32 } from 'node:zlib'
 import { EngineCorruptionError, SyncedWritesLostError } from '@stratakv/core'
-import { checkArgument, createCorruptionError, creationMask, is } from '@stratakv/core/internal'
+import { checkArgument, checksInvariants, createCorruptionError, creationMask, is } from '@stratakv/core/internal'
 
 const syncMarkerName = 'STRATAKV-SYNCED'
 const magic = 'SKVROCKS'
 const formatVersion = 1
 const markerBytes = 24
+
+/**
+ * Keeps the file of an engine that is never closed from being garbage collected, at which Node would end the process.
+ * With `checksInvariants` it stays empty, so that tests notice a leak.
+ */
+const openFiles = new Set<FileHandle>()
 
 /**
  * A file that identifies the database as ours, and holds the number of the last commit that was synced. FORMAT.md has
@@ -27,6 +33,7 @@ export class SyncMarker {
   private constructor(file: FileHandle, commitNumber: number) {
     this.#file = file
     this.commitNumber = commitNumber
+    if (!checksInvariants) openFiles.add(file)
   }
 
   /** Creates the directory and the file if there is no database yet. @throws EngineCorruptionError, errors of `node:fs` */
@@ -55,6 +62,7 @@ export class SyncMarker {
   }
 
   close(): Promise<void> {
+    openFiles.delete(this.#file)
     return this.#file.close()
   }
 }
