@@ -62,6 +62,25 @@ it('a store that an observer closes creates no replica for a split that it was a
   expect(store.failure).toBeUndefined()
 })
 
+it('a store that closes stops the replica that a split has created for a region in transition', async () => {
+  const { store } = await startStore()
+  await store.waitForSoleVoterLeaders()
+  // A message for an unknown region starts such a transition, which lasts until its hard state has been read.
+  const hardStateRead = Promise.withResolvers<void>()
+  store.replicas.startTransition(2, hardStateRead.promise)
+  const parent = store.replicas.get(1)!
+  const requests = [{ splitKey: Uint8Array.of(5), regionId: 2, peerIds: [4] }]
+  await parent.propose({ epoch: parent.region.epoch, body: { type: 'split', requests, rightDerive: true } })
+  const created = store.replicas.getIncludingInactive(2)!
+  expect(created.stopped, 'before the close').toBeUndefined()
+
+  const closed = store.close()
+  hardStateRead.resolve()
+  await closed
+
+  expect(created.stopped, 'after the close').toBeDefined()
+})
+
 describe('an unexpected exception', () => {
   const bug = new Error('a bug')
   const throwing = () => {
