@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs'
+import { fstatSync, readFileSync } from 'node:fs'
+import { text } from 'node:stream/consumers'
 import { type CheckedConfig, configSchema, type Module } from '@stratakv/server'
 import { type ConfigKeyName, configFileError, readToml } from '@stratakv/server/internal'
 
@@ -22,11 +23,17 @@ export interface ConfigSources {
  *
  * @throws SERVER_CONFIG_FILE, ConfigValueError
  */
-export function nodeConfig({ modules, defaults = {}, file, flags, translate }: ConfigSources): CheckedConfig {
+export async function nodeConfig({
+  modules,
+  defaults = {},
+  file,
+  flags,
+  translate,
+}: ConfigSources): Promise<CheckedConfig> {
   const schema = configSchema(modules)
   const values = new Map<string, unknown>(Object.entries(defaults))
   if (file !== undefined)
-    for (const [key, value] of readToml(file, readConfigFile(file), schema)) values.set(key, value)
+    for (const [key, value] of readToml(file, await readConfigFile(file), schema)) values.set(key, value)
   translate?.(values)
   for (const [key, value] of Object.entries(flags)) if (value !== undefined) values.set(key, value)
   const level = tikvLogLevels.get(values.get('log.level'))
@@ -43,9 +50,13 @@ const tikvLogLevels = new Map<unknown, string>([
 
 const stdinFd = 0
 
-function readConfigFile(path: string): string {
+async function readConfigFile(path: string): Promise<string> {
   try {
-    return readFileSync(path === '-' ? stdinFd : path, 'utf8')
+    if (path !== '-') return readFileSync(path, 'utf8')
+    // Node presents a directory as an empty stream.
+    if (fstatSync(stdinFd).isDirectory()) throw new Error('standard input is a directory')
+    // Standard input must be read as a stream. A pipe can be non-blocking, and a plain read then fails if the writer is late.
+    return await text(process.stdin)
   } catch (cause) {
     throw configFileError(path, cause instanceof Error ? cause.message : String(cause), { cause })
   }

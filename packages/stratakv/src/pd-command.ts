@@ -104,7 +104,7 @@ function runPd(flags: PdFlags, command: Command): Promise<void> {
     checkMetricsAddrFlag(flags)
 
     let checkUrls = (_: Config) => {}
-    const { config, unknownKeys } = nodeConfig({
+    const { config, unknownKeys } = await nodeConfig({
       modules: composition.modules,
       file: flags.config,
       flags: { ...Object.fromEntries(flagValues), ...engine },

@@ -135,7 +135,7 @@ async function runIn(
           },
         )
 
-  const checkedConfig = nodeConfig({
+  const checkedConfig = await nodeConfig({
     modules: standardModules(),
     defaults: {
       'log.level': 'warn',

@@ -153,7 +153,7 @@ function runServer(flags: ServerFlags): Promise<void> {
 
     const plugins = await loadPlugins(flags.plugin)
     const composition = { ...plugins, modules: withStrictMode(plugins.modules, flags.strict) }
-    const checkedConfig = nodeConfig({
+    const checkedConfig = await nodeConfig({
       modules: composition.modules,
       file: flags.config,
       flags: { ...Object.fromEntries(flagValues), ...engine, ...lists },
@@ -170,7 +170,7 @@ function runServer(flags: ServerFlags): Promise<void> {
     const isMemory = config['storage.engine'] === 'memory'
     const [dataLocation, faults] = [isMemory ? 'in memory' : config['storage.data-dir'], parseFaultFlags(flags)]
     if (flags.supervised) {
-      const current = { ...config, ...(configFile && readOnlineValues(composition.modules, configFile)) }
+      const current = { ...config, ...(configFile && (await readOnlineValues(composition.modules, configFile))) }
       // Schedulers run in the supervisor's PD.
       return runNode({
         checkedConfig: { config: current, unknownKeys: [] },
@@ -212,8 +212,8 @@ function machineMember({ pdMemberId }: ServerFlags): Module[] {
 }
 
 /** The file's values of the keys that can change online. They may be newer than those that the supervisor has read. */
-function readOnlineValues(modules: readonly Module[], file: string): Partial<Config> {
+async function readOnlineValues(modules: readonly Module[], file: string): Promise<Partial<Config>> {
   const { keys } = configSchema(modules)
-  const { config } = nodeConfig({ modules, file, flags: {} })
+  const { config } = await nodeConfig({ modules, file, flags: {} })
   return Object.fromEntries(Object.entries(config).filter(([key]) => keys.get(key)?.isOnline))
 }
