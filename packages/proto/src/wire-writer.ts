@@ -57,13 +57,21 @@ export class WireWriter {
    * @throws PROTO_TOO_LARGE, or PROTO_ENCODE for a value that does not fit its field
    */
   encode<T>(writeTo: (writer: WireWriter, message: T) => void, message: T): Uint8Array {
-    this.#startPass(this.#scratch, minLongBytes)
+    this.#bytes = this.#scratch
+    this.#pos = this.#end = scratchBytes
+    this.#minSkippedBytes = minLongBytes
     writeTo(this, message)
-    if (this.#minSkippedBytes !== 0) return this.#copyScratch()
+    return this.#minSkippedBytes === 0 ? this.#runSecondPass(writeTo, message) : this.#copyScratch()
+  }
 
-    if (this.size > maxEncodedBytes) throw protoTooLargeError()
-    const result = new Uint8Array(this.size)
-    this.#startPass(result, result.length)
+  #runSecondPass<T>(writeTo: (writer: WireWriter, message: T) => void, message: T): Uint8Array {
+    const length = this.size
+    if (length > maxEncodedBytes) throw protoTooLargeError()
+    const result = new Uint8Array(length)
+    this.#bytes = result
+    this.#pos = this.#end = length
+    // Every byte string is shorter than its message, so none is skipped.
+    this.#minSkippedBytes = length
     writeTo(this, message)
     // The writer must not keep the result alive.
     this.#bytes = this.#scratch
@@ -71,15 +79,8 @@ export class WireWriter {
     return result
   }
 
-  #startPass(bytes: Uint8Array<ArrayBuffer>, minSkippedBytes: number): void {
-    this.#bytes = bytes
-    this.#pos = bytes.length
-    this.#end = bytes.length
-    this.#minSkippedBytes = minSkippedBytes
-  }
-
   #copyScratch(): Uint8Array {
-    const length = this.size
+    const length = scratchBytes - this.#pos
     if (length <= maxOnHeapBytes || length > maxSlabAllocationBytes) return this.#scratch.slice(this.#pos)
     const start = this.#slabUsed + length <= slabBytes ? this.#slabUsed : 0
     if (start === 0) this.#slab = new ArrayBuffer(slabBytes)
