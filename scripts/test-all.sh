@@ -134,7 +134,11 @@ overlap() {
   cat "$report/background"
 }
 
-suite_nightly() { overlap 'chaos upgrade chaos-bugs power clients tidb' 'sim planted-bugs seeds raft-scenarios fuzz strict'; }
+suite_nightly() {
+  # Nothing runs beside `chaos`, because it saturates two cores, and fails if it cannot inject every fault in time.
+  run_steps chaos
+  overlap 'upgrade chaos-bugs power clients tidb' 'sim planted-bugs seeds raft-scenarios fuzz strict'
+}
 
 suite_release() {
   run_steps native
