@@ -6,6 +6,7 @@ import {
   type EngineSnapshot,
   emptyBytes,
   type IterateOptions,
+  isPromise,
   type KeyRange,
   type KvSnapshot,
   keyInRange,
@@ -76,7 +77,8 @@ export class RegionSnapshot implements KvSnapshot, Required<CachingSnapshot> {
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
     if (!this.#contains(key)) return undefined
-    return chain(this.#engineSnapshot.get(cf, dataKey(key)), (value) => this.#countRead(key, value))
+    const value = this.#engineSnapshot.get(cf, dataKey(key))
+    return isPromise(value) ? value.then((found) => this.#countRead(key, found)) : this.#countRead(key, value)
   }
 
   #countRead(key: Uint8Array, value: Uint8Array | undefined): Uint8Array | undefined {

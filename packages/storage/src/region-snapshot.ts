@@ -1,6 +1,5 @@
 import {
   type Clock,
-  chain,
   compareBytes,
   isPromise,
   KeyNotInRegionError,
@@ -26,14 +25,16 @@ export function readSnapshot<T>(
   read: (snapshot: KvSnapshot) => MaybePromise<T>,
   replicaRead?: ReplicaRead,
 ): MaybePromise<T> {
-  const pendingSnapshot = kv.snapshot(context, replicaRead)
-  return chain(
-    isPromise(pendingSnapshot) && limitMs > 0 ? withTimeout(pendingSnapshot, clock, limitMs) : pendingSnapshot,
-    (snapshot) =>
-      withFinally(
-        () => read(snapshot),
-        () => snapshot.release(),
-      ),
+  const snapshot = kv.snapshot(context, replicaRead)
+  if (!isPromise(snapshot)) return readAndRelease(snapshot, read)
+  const pending = limitMs > 0 ? withTimeout(snapshot, clock, limitMs) : snapshot
+  return pending.then((resolved) => readAndRelease(resolved, read))
+}
+
+function readAndRelease<T>(snapshot: KvSnapshot, read: (snapshot: KvSnapshot) => MaybePromise<T>): MaybePromise<T> {
+  return withFinally(
+    () => read(snapshot),
+    () => snapshot.release(),
   )
 }
 

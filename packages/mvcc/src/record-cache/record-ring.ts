@@ -123,10 +123,10 @@ export class RecordRing {
   }
 
   /**
-   * Returns a copy of the record at `position`, or `undefined` for a negative entry. The entry must not have been
-   * overwritten.
+   * Returns a copy of the record at `position`, for which `contains` must be true, or `undefined` for a negative entry.
+   * If keys have no timestamp, the record's key is `versionedKey` itself.
    */
-  read(position: number): NewestRecord | undefined {
+  read(position: number, versionedKey: Uint8Array): NewestRecord | undefined {
     assert(this.#isLive(position), 'a cached record must not be read after it was dropped or overwritten')
     const buffer = this.#segmentAt(position)
     const offset = position % segmentBytes
@@ -135,7 +135,7 @@ export class RecordRing {
     const keyLength = (buffer[offset]! << 8) | buffer[offset + 1]!
     const keyOffset = offset + headerBytes
     return {
-      key: this.#copy(buffer, keyOffset, keyLength),
+      key: this.#timestampBytes === 0 ? versionedKey : this.#copy(buffer, keyOffset, keyLength),
       value: this.#copy(buffer, keyOffset + keyLength, valueLength),
     }
   }

@@ -104,7 +104,7 @@ export class RecordTable {
     const entrySlot = this.#findEntrySlot(slot, key)
     if (entrySlot === undefined) return 'unknown'
     const position = this.#slots[2 * entrySlot]!
-    const record = this.#ring.read(position)
+    const record = this.#ring.read(position, key)
     // Reinsert an old entry on access, so that it is not evicted.
     if (this.#ring.isNearEviction(position)) this.insert(slot, record?.key ?? key, record?.value)
     return record ?? 'none'

@@ -105,11 +105,12 @@ export class ReadyCollector {
       reads.onCommitted(last)
     }
     const { regionId, meta, hardState } = this.#replica
-    const changes = readyToLogChanges(regionId, ready, hardState, log.lastIndex())
+    const lastIndex = log.lastIndex()
+    const changes = readyToLogChanges(regionId, ready, hardState, lastIndex)
     // An uninitialized peer persists its peer id even if its hard state is unchanged. It may have inherited its term
     // and vote from an older peer of this region on this store, and can grant the same vote again without changing the
     // hard state.
-    if (log.lastIndex() === 0 && hardState.term > 0 && !this.#hasWrittenPeerId) {
+    if (lastIndex === 0 && hardState.term > 0 && !this.#hasWrittenPeerId) {
       this.#hasWrittenPeerId = true
       changes.push({ type: 'put', regionId, key: peerIdKey, value: encodePeerId(meta.id) })
     }
@@ -122,7 +123,7 @@ export class ReadyCollector {
     const persistedMessages = this.#peerMessages(ready.persistedMessages, laterStatus)
     // An uninitialized replica backs a lease only once its term is durable. If the store restarts as version 0.2.0, only
     // that term keeps the replica from voting at once.
-    if (log.lastIndex() === 0) persistedMessages.push(...messages.splice(0))
+    if (lastIndex === 0) persistedMessages.push(...messages.splice(0))
     return {
       changes,
       messages,
@@ -140,7 +141,7 @@ export class ReadyCollector {
 
   /** Marks the Ready with this number as durable. */
   markDurable(number: number): void {
-    for (const persistedNumber of this.#unpersisted.markDurable(number)) this.#replica.node.persisted(persistedNumber)
+    this.#unpersisted.markDurable(number, this.#replica.node)
   }
 
   /** Records that a snapshot at `index` has been applied. */

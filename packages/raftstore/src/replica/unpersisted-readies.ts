@@ -1,3 +1,5 @@
+import type { AsyncReadyNode } from '@stratakv/raft'
+
 interface PendingReady {
   readonly number: number
   isDurable: boolean
@@ -19,15 +21,15 @@ export class UnpersistedReadies {
 
   /**
    * Marks a Ready as durable. Then removes the durable Readies from the front of the queue, stopping at the first that
-   * is not durable, and yields their numbers in order.
+   * is not durable, and reports them to `node` in order.
    */
-  *markDurable(number: number): IterableIterator<number> {
+  markDurable(number: number, node: Pick<AsyncReadyNode, 'persisted'>): void {
     const matchingReady = this.#readies.find((ready) => ready.number === number)
     if (matchingReady !== undefined) matchingReady.isDurable = true
     while (this.#readies[0]?.isDurable) {
       const first = this.#readies.shift()!
       first.onPersisted()
-      yield first.number
+      node.persisted(first.number)
     }
   }
 }

@@ -7,7 +7,8 @@ import { regionObserverError } from '../errors.ts'
 export class RegionObservers {
   /** Copy-on-write, so that observers can be added and removed during an iteration. */
   #observers: readonly RegionObserver[] = []
-  #observesWrites = false
+  /** Those that implement `onWrite`. */
+  #writeObservers: readonly RegionObserver[] = []
   readonly #onRejected: (error: unknown) => void
 
   constructor(onRejected: (error: unknown) => void) {
@@ -22,12 +23,12 @@ export class RegionObservers {
 
   #set(observers: readonly RegionObserver[]): void {
     this.#observers = observers
-    this.#observesWrites = observers.some(({ onWrite }) => onWrite !== undefined)
+    this.#writeObservers = observers.filter(({ onWrite }) => onWrite !== undefined)
   }
 
   /** True if an observer implements `onWrite`. */
   get observesWrites(): boolean {
-    return this.#observesWrites
+    return this.#writeObservers.length > 0
   }
 
   /** Reports the rejection of a callback that returned a promise, which the store does not wait for. */
@@ -36,9 +37,9 @@ export class RegionObservers {
   }
 
   /** @throws RAFTSTORE_REGION_OBSERVER */
-  notify(call: (observer: RegionObserver) => unknown): void {
+  notify(call: (observer: RegionObserver) => unknown, observers = this.#observers): void {
     try {
-      for (const observer of this.#observers) this.watch(call(observer))
+      for (const observer of observers) this.watch(call(observer))
     } catch (cause) {
       throw regionObserverError(cause)
     }
@@ -49,7 +50,7 @@ export class RegionObservers {
     if (entry.keysWritten === 0) return
     const { region, progress } = entry.stateAfter
     const write: AppliedWrite = { index: progress.applied.index, term: progress.applied.term, changes: entry.changes }
-    this.notify((observer) => observer.onWrite?.(region, write))
+    this.notify((observer) => observer.onWrite?.(region, write), this.#writeObservers)
   }
 
   /**
