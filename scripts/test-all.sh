@@ -141,8 +141,9 @@ suite_nightly() {
 }
 
 suite_release() {
-  run_steps native
-  overlap 'portable warnings low-risk browser' 'unused workflows docs applications platforms release'
+  # Nothing runs beside `portable`, because it includes `chaos`.
+  run_steps native portable
+  overlap 'warnings low-risk browser' 'unused workflows docs applications platforms release'
 }
 
 suite_bench() { run_steps benchmarks; }
