@@ -73,7 +73,8 @@ fn parse(mut words: impl Iterator<Item = String>) -> Option<Arguments> {
     Some(arguments)
 }
 
-#[tokio::main]
+// All tasks run on one thread. With more, the client can hang when PD ends its timestamp stream: see `docs/compat.md`.
+#[tokio::main(worker_threads = 1)]
 async fn main() -> ExitCode {
     let Some(arguments) = parse(std::env::args().skip(1)) else {
         eprintln!("{USAGE}");
