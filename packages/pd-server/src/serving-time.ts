@@ -7,14 +7,15 @@ const catchUpMs = 2000
 
 /**
  * Measures how long this PD instance has been able to serve requests. That time stands still while PD is absent: while
- * its process is paused, or its leader lease has lapsed. Nobody can reach PD then, so a timeout that judges others by
+ * its process is paused, or its leader lease has lapsed. PD responds to nobody then, so a timeout that judges others by
  * their silence must use this time.
  *
  * Restarting the timeouts after each absence would be simpler, but frequent pauses would then hide a dead store forever.
  */
 export class ServingTime {
+  /** False while the leader lease has lapsed. Always true for a standalone PD. */
+  readonly holdsLease: () => boolean
   readonly #clock: Clock
-  readonly #holdsLease: () => boolean
   readonly #timers = new Set<{ readonly dueAt: Instant }>()
   #updatedAt: Instant
   #lastAbsentAt: Instant = Number.NEGATIVE_INFINITY
@@ -23,7 +24,7 @@ export class ServingTime {
 
   constructor(clock: Clock, holdsLease: () => boolean = () => true) {
     this.#clock = clock
-    this.#holdsLease = holdsLease
+    this.holdsLease = holdsLease
     this.#updatedAt = clock.now()
   }
 
@@ -74,7 +75,7 @@ export class ServingTime {
    */
   update(): void {
     const now = this.#clock.now()
-    let absentSince = this.#holdsLease() ? Number.POSITIVE_INFINITY : this.#updatedAt
+    let absentSince = this.holdsLease() ? Number.POSITIVE_INFINITY : this.#updatedAt
     for (const { dueAt } of this.#timers) if (now - dueAt > maxTimerDelayMs) absentSince = Math.min(absentSince, dueAt)
     if (absentSince <= now) this.#lastAbsentAt = now
     const servedUntil = Math.max(this.#updatedAt, Math.min(absentSince, now))

@@ -98,7 +98,7 @@ it('takes no store for failed when the wall clock jumps', async () => {
   expect(states(sample.pd)).toEqual(['Up', 'Up', 'Up'])
 })
 
-it('does not take a store for flapping when the lapses of the leader lease end its stream', async () => {
+it('does not take a store for flapping when its stream breaks during the lapses of the leader lease', async () => {
   const group = new MemberGroup(1)
   // The lease lapses long before an election, and the pauses are too short to show in the delay of a timer.
   group.timing = { tickIntervalMs: 200, electionIntervalMs: 4000, leaseMs: 600 }
@@ -117,11 +117,13 @@ it('does not take a store for flapping when the lapses of the leader lease end i
     term: 5,
   })
   for (let round = 0; round < 4; round++) {
-    inProcessRpc({ clock }, servers).stream(leader.address, pdMethods.regionHeartbeat).write(request)
+    const stream = inProcessRpc({ clock }, servers).stream(leader.address, pdMethods.regionHeartbeat)
+    stream.write(request)
     await clock.advance(600)
     expect(pd.coordinator.streams.hasStream(1)).toBe(true)
     leader.clock.pause()
     await clock.advance(800)
+    stream.cancel()
     leader.clock.resume()
     await clock.advance(600)
     expect(pd.coordinator.streams.hasStream(1)).toBe(false)

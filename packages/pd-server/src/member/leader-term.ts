@@ -5,10 +5,19 @@ import { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { PlacementDriverDeps, PlacementDriverOptions } from '../placement-driver-options.ts'
 import type { MemberHealth } from './member-info.ts'
 
+/** A period in which the leader's lease has expired, but a renewal is expected, as on a busy machine. */
+export interface LeaseLapse {
+  /** The PD instance of the term. Its state may be stale until the lease is renewed. */
+  readonly driver: EmbeddedPlacementDriver
+  /** Resolves when the lease is renewed, or when a renewal is no longer expected. Never rejects. */
+  readonly ended: Promise<void>
+}
+
 /** Owns the PD instance for one leader term. */
 export class LeaderTerm {
   readonly term: Term
   readonly driver: EmbeddedPlacementDriver
+  #lapse: PromiseWithResolvers<void> | undefined
 
   /** @throws PD_METADATA_VALUE when the metadata is invalid */
   constructor(
@@ -32,11 +41,23 @@ export class LeaderTerm {
     this.driver.timestamps(1).catch(rethrowUnexpected)
   }
 
+  /** Returns the lapse that the next `endLapse` or `close` ends. */
+  beginLapse(): LeaseLapse {
+    this.#lapse ??= Promise.withResolvers()
+    return { driver: this.driver, ended: this.#lapse.promise }
+  }
+
+  endLapse(): void {
+    this.#lapse?.resolve()
+    this.#lapse = undefined
+  }
+
   /**
    * Closes the PD instance. Expected errors are ignored: a deposed leader cannot persist anything, and does not need
    * to.
    */
   async close(): Promise<void> {
+    this.endLapse()
     await this.driver.close().catch(rethrowUnexpected)
   }
 }

@@ -1,4 +1,4 @@
-import type { Clock, LogIndex, Random, Term } from '@stratakv/core'
+import type { Clock, Instant, LogIndex, Random, Term } from '@stratakv/core'
 import { assert, checksInvariants, queueMicrotask } from '@stratakv/core/internal'
 import {
   AsyncReadyNode,
@@ -127,6 +127,8 @@ export class MemberNode {
   #reelectionRequests: Message[] | undefined
   /** Ticks for which committed entries have waited without one being applied. */
   #stalledTicks = 0
+  /** When a confirmation last left this member with a valid lease. */
+  #leaseRenewedAt: Instant = Number.NEGATIVE_INFINITY
   #lastRenewal: ClockReading = { at: Number.NEGATIVE_INFINITY, unixMs: Number.NEGATIVE_INFINITY }
   #isPollScheduled = false
   #state: MemberNodeState = 'running'
@@ -198,6 +200,17 @@ export class MemberNode {
   /** True if this member is the leader in `term` and no other member can have been elected. */
   holdsLease(term: Term): boolean {
     return this.activeLeaderTerm === term && this.#lease.isValid(term)
+  }
+
+  /**
+   * True if the lease of `term` has expired, but a renewal can still be expected. That ends with a leader transfer, and
+   * two election timeouts after the last renewal, which is the longest that Raft's quorum check takes.
+   */
+  expectsLeaseRenewal(term: Term): boolean {
+    if (this.activeLeaderTerm !== term || this.#transferTerm === term || this.#lease.isValid(term)) return false
+    const { electionTicks, tickMs } = this.#options
+    // Do not count ticks here: on a busy event loop they are late, and clients would wait for a deposed leader.
+    return this.#deps.clock.now() - this.#leaseRenewedAt < 2 * electionTicks * tickMs
   }
 
   /** True if this member's disk keeps it from applying entries that a quorum has made durable. */
@@ -457,7 +470,10 @@ export class MemberNode {
     const { softState, readStates, messages, committedEntries, snapshot } = ready
     if (softState !== undefined) this.#onRoleChanged()
     for (const { context } of readStates) this.#lease.confirmRenewal(context, this.#node.term)
-    if (readStates.length > 0) this.#deps.onChange()
+    if (readStates.length > 0) {
+      if (this.#lease.isValid(this.#node.term)) this.#leaseRenewedAt = this.#deps.clock.now()
+      this.#deps.onChange()
+    }
     this.#send(messages)
 
     if (snapshot !== undefined) {

@@ -24,7 +24,7 @@ import type { PlacementDriverDeps, PlacementDriverOptions } from '../placement-d
 import { GroupDiscovery } from './group-discovery.ts'
 import { groupKeys } from './group-records.ts'
 import { createMemberInfo, ownJoinEntry, sortedJoinList } from './join-list.ts'
-import { LeaderTerm, rethrowUnexpected } from './leader-term.ts'
+import { LeaderTerm, type LeaseLapse, rethrowUnexpected } from './leader-term.ts'
 import { LeaderTransfer } from './leader-transfer.ts'
 import { MemberAddresses } from './member-addresses.ts'
 import {
@@ -246,6 +246,14 @@ export class PlacementDriverMember {
     return leaderTerm !== undefined && this.#node.holdsLease(leaderTerm.term) ? leaderTerm.driver : undefined
   }
 
+  /**
+   * Defined while `current` is `undefined` only because a renewal of the lease is late. Requests should wait for it:
+   * `not leader` would make all clients reconnect, only to find the same leader. @internal
+   */
+  get leaseLapse(): LeaseLapse | undefined {
+    return this.#expectsLeaseRenewal ? this.#leaderTerm?.beginLapse() : undefined
+  }
+
   /** The cluster's id; `undefined` until this member belongs to one. */
   get clusterId(): ClusterId | undefined {
     return new PersistedValues(this.#directory.store).decimal(metadataKeys.clusterId)
@@ -304,7 +312,7 @@ export class PlacementDriverMember {
   }
 
   /**
-   * Calls `listener` after each change of the members, the leader, `current` or `waitingFor`.
+   * Calls `listener` after each change of the members, the leader, the state of its lease, `current` or `waitingFor`.
    * @returns an unsubscribe function
    */
   subscribe(listener: () => void): () => void {
@@ -512,6 +520,10 @@ export class PlacementDriverMember {
     return 2 * voters.filter(({ id }) => this.#transport.stateOf(id) !== 'unreachable').length > voters.length
   }
 
+  get #expectsLeaseRenewal(): boolean {
+    return this.#leaderTerm !== undefined && this.#node.expectsLeaseRenewal(this.#leaderTerm.term)
+  }
+
   get #isStopped(): boolean {
     return this.#state === 'stopped'
   }
@@ -605,10 +617,13 @@ export class PlacementDriverMember {
   #notify(): void {
     this.#leaderTerm?.driver.servingTime.update()
     const { leader, current, members, waitingFor } = this
+    const expectsLeaseRenewal = this.#expectsLeaseRenewal
+    if (!expectsLeaseRenewal) this.#leaderTerm?.endLapse()
     const state = JSON.stringify([
       leader?.id,
       this.#leaderTerm?.term,
       current !== undefined,
+      expectsLeaseRenewal,
       members,
       waitingFor,
       this.#isStopped,

@@ -65,15 +65,16 @@ export class HeartbeatStreams {
       close: () => {
         if (streams.get(id) !== stream) return
         streams.delete(id)
-        // PD ends all streams when its lease lapses, and stores give up on a PD that does not respond.
+        // PD ends all streams after a long lapse of its lease, and stores give up on a PD that does not respond.
         if (!this.#servingTime.wasRecentlyAbsent()) this.#closedAtMs.set(id, this.#servingTime.elapsedMs())
         this.#onChange()
       },
     }
   }
 
-  /** @returns false if the store has no stream or its queue is full */
+  /** @returns false if the store has no stream, its queue is full, or another member may be the PD leader */
   send(operator: RegionOperator): boolean {
+    if (!this.#servingTime.holdsLease()) return false
     return this.#streams.get(operator.targetPeer.storeId)?.deliver(operator) ?? false
   }
 

@@ -49,17 +49,19 @@ export function memberHttp(member: PlacementDriverMember, deps: MemberHttpDeps):
   const localRoutes = new HttpRouter(routes.filter(({ method }) => method === 'GET'))
   const handleLocally = jsonApiHandler(routes)
   let cached: { readonly driver: EmbeddedPlacementDriver; readonly handle: HttpHandler } | undefined
-  return (request) => {
+  const handle: HttpHandler = (request) => {
     const path = pdPath(request.path)
     if (path === undefined) return undefined
     if (localRoutes.find(request.method, path) !== undefined) return handleLocally(request)
     const { current } = member
-    if (current === undefined) return forwardToLeader(member, deps, request)
+    if (current === undefined)
+      return member.leaseLapse?.ended.then(() => handle(request)) ?? forwardToLeader(member, deps, request)
     // `routes` comes first, so that it overrides the single-member versions of the same routes in `pdRoutes`.
     if (cached?.driver !== current)
       cached = { driver: current, handle: jsonApiHandler([...routes, ...pdRoutes(current)]) }
     return cached.handle(request)
   }
+  return handle
 }
 
 async function forwardToLeader(

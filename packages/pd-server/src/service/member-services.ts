@@ -1,4 +1,5 @@
 import {
+  type MaybePromise,
   type MethodBinding,
   type Rpc,
   type RpcCall,
@@ -17,7 +18,7 @@ import type { PlacementDriverMember } from '../member/placement-driver-member.ts
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { EtcdForwarder, isForwarded } from './etcd-forwarding.ts'
 import { notLeaderError } from './pd-call.ts'
-import { type PdServicesDeps, pdBindings, pdServices } from './services.ts'
+import { type PdServicesDeps, pdBindings } from './services.ts'
 
 export interface MemberServicesDeps extends PdServicesDeps {
   /**
@@ -28,11 +29,14 @@ export interface MemberServicesDeps extends PdServicesDeps {
 }
 
 /**
- * All RPCs served at one member's address: those of {@link pdServices}, plus the internal member-to-member RPCs.
+ * All RPCs served at one member's address: those of `pdServices`, plus the internal member-to-member RPCs.
  *
  * Every member reports who the leader is. Everything else is served only by the leader. Followers forward etcd
  * requests to the leader and reject the rest with UNAVAILABLE and the message `not leader`, which makes clients
  * rediscover the leader. Open streams fail in the same way when the leader steps down.
+ *
+ * If the leader's lease expires, unary calls and TSO requests wait for its renewal, and open streams stay open. They fail
+ * two election timeouts after the last renewal. Etcd keep-alives, and new streams other than Tso, fail at once.
  */
 export function memberServices(member: PlacementDriverMember, deps: MemberServicesDeps): MethodBinding[] {
   const dispatcher = new LeaderDispatcher(member, deps)
@@ -62,15 +66,25 @@ class LeaderDispatcher {
     this.#deps = deps
     this.#forwarder = new EtcdForwarder(member, deps)
     member.subscribe(() => {
-      const { current } = member
-      for (const stream of this.#streams) if (stream.driver !== current) stream.failNotLeader()
+      const driver = servingDriver(member)
+      for (const stream of this.#streams) if (stream.driver !== driver) stream.failNotLeader()
     })
   }
 
   bind({ style, method }: MethodBinding): MethodBinding {
     if (style === 'unary') {
-      const runLocally = (request: unknown, call: RpcCall) =>
-        (this.#findBinding(method.path).binding as MethodBinding & { style: 'unary' }).handle(request, call)
+      const runLocally = (request: unknown, call: RpcCall): MaybePromise<unknown> => {
+        const { current } = this.#member
+        const lapse = current === undefined ? this.#member.leaseLapse : undefined
+        if (lapse !== undefined) {
+          return lapse.ended.then(() => {
+            if (call.signal.aborted) throw new RpcStatusError(rpcStatus.cancelled, 'the call was cancelled')
+            return runLocally(request, call)
+          })
+        }
+        const { binding } = this.#findBinding(method.path, current)
+        return (binding as MethodBinding & { style: 'unary' }).handle(request, call)
+      }
       if (!isForwarded(method)) return unary(method, runLocally)
       return unary(method, (request, call) =>
         this.#forwarder.unary(method, request, call, () => runLocally(request, call)),
@@ -79,7 +93,12 @@ class LeaderDispatcher {
     return streaming(method, (stream) => {
       try {
         if (this.#member.current === undefined && isForwarded(method)) return this.#forwarder.stream(method, stream)
-        const { binding, driver } = this.#findBinding(method.path)
+        // Only a Tso stream may open without the lease, because each of its requests checks it.
+        const isTso = method.path === pdMethods.tso.path
+        const { binding, driver } = this.#findBinding(
+          method.path,
+          isTso ? servingDriver(this.#member) : this.#member.current,
+        )
         const leaderStream = new LeaderStream(stream, driver, () => this.#streams.delete(leaderStream))
         this.#streams.add(leaderStream)
         ;(binding.handle as StreamHandler<unknown, unknown>)(leaderStream)
@@ -91,20 +110,30 @@ class LeaderDispatcher {
   }
 
   /** @throws RpcStatusError */
-  #findBinding(path: string): { readonly binding: MethodBinding; readonly driver: EmbeddedPlacementDriver } {
-    const { current } = this.#member
-    if (current === undefined) throw notLeaderError()
-    if (current !== this.#driver) {
-      this.#driver = current
-      this.#bindings = new Map(pdServices(current, this.#deps).map((binding) => [binding.method.path, binding]))
+  #findBinding(
+    path: string,
+    driver: EmbeddedPlacementDriver | undefined,
+  ): { readonly binding: MethodBinding; readonly driver: EmbeddedPlacementDriver } {
+    if (driver === undefined) throw notLeaderError()
+    if (driver !== this.#driver) {
+      const { clock, telemetry } = this.#deps
+      const bindings = pdBindings(driver, { clock, telemetry, leaseLapse: () => this.#member.leaseLapse })
+      this.#driver = driver
+      this.#bindings = new Map(bindings.map((binding) => [binding.method.path, binding]))
     }
-    return { binding: this.#bindings.get(path)!, driver: current }
+    return { binding: this.#bindings.get(path)!, driver }
   }
+}
+
+/** The PD instance that serves now, or that is expected to serve again once its lease is renewed. */
+function servingDriver(member: PlacementDriverMember): EmbeddedPlacementDriver | undefined {
+  return member.current ?? member.leaseLapse?.driver
 }
 
 /** A stream that fails when its PD instance loses leadership. To the handler, this looks like a client cancellation. */
 class LeaderStream implements RpcStream<unknown, unknown> {
   readonly driver: EmbeddedPlacementDriver
+  readonly retainMessage?: () => () => void
   readonly #inner: RpcStream<unknown, unknown>
   readonly #abort = new AbortController()
   readonly #unregister: () => void
@@ -112,6 +141,7 @@ class LeaderStream implements RpcStream<unknown, unknown> {
 
   constructor(inner: RpcStream<unknown, unknown>, driver: EmbeddedPlacementDriver, unregister: () => void) {
     this.driver = driver
+    if (inner.retainMessage) this.retainMessage = inner.retainMessage.bind(inner)
     this.#inner = inner
     this.#unregister = unregister
     inner.signal.addEventListener('abort', () => this.#cancelHandler())
@@ -188,10 +218,10 @@ class LeaderStream implements RpcStream<unknown, unknown> {
 
 function getMembers(member: PlacementDriverMember): MethodBinding {
   return unary(pdMethods.getMembers, () => {
-    const { members, leader, clusterId, self, current } = member
-    // Do not advertise this member as the leader before it starts serving or after its lease has expired: it would
+    const { members, leader, clusterId, self } = member
+    // Do not advertise this member as the leader before it starts serving or after it has lost its lease: it would
     // reject the clients' requests.
-    const isServing = leader !== undefined && (leader.id !== self.id || current !== undefined)
+    const isServing = leader !== undefined && (leader.id !== self.id || servingDriver(member) !== undefined)
     const servingLeader = isServing ? pdMember(leader) : undefined
     // This must fail the call: PD 6.1's Go client ignores an error in the header, and would adopt the cluster ID 0.
     if (clusterId === undefined)

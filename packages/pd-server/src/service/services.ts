@@ -11,7 +11,7 @@ import { keyspaceBindings } from './keyspace-methods.ts'
 import { metaStorageBindings } from './meta-storage-methods.ts'
 import { operatorBindings } from './operator-methods.ts'
 import { regionBindings } from './region-methods.ts'
-import { tsoBinding } from './tso-stream.ts'
+import { type TsoStreamDeps, tsoBinding } from './tso-stream.ts'
 
 export interface PdServicesDeps {
   readonly clock: Clock
@@ -28,15 +28,15 @@ export function pdServices(pd: EmbeddedPlacementDriver, deps: PdServicesDeps): M
   return pdBindings(pd, deps)
 }
 
-/** {@link pdServices} without the argument checks. */
-export function pdBindings(pd: EmbeddedPlacementDriver, deps: PdServicesDeps): MethodBinding[] {
+/** {@link pdServices} for a member of a multi-member PD, which passes its `leaseLapse`. */
+export function pdBindings(pd: EmbeddedPlacementDriver, deps: TsoStreamDeps): MethodBinding[] {
   return [
     ...clusterBindings(pd),
     ...regionBindings(pd),
     ...operatorBindings(pd, deps.clock),
     ...gcBindings(pd),
     ...externalTimestampBindings(pd),
-    tsoBinding(pd, deps.clock, deps.telemetry),
+    tsoBinding(pd, deps),
     regionHeartbeatBinding(pd),
     reportBucketsBinding(pd),
     ...keyspaceBindings(pd),

@@ -15,11 +15,20 @@ import {
 import { assert, checksInvariants } from '@stratakv/core/internal'
 import { pdMethods } from '@stratakv/proto'
 import type { TsoRequest, TsoResponse } from '@stratakv/proto/pdpb'
+import type { LeaseLapse } from '../member/leader-term.ts'
+import { PdNotLeaderError } from '../member/member-errors.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { checkClusterId, checkForwarding, responseHeader, toStatusError } from './pd-call.ts'
 
 /** Maximum number of queued requests per stream. At the limit the stream is paused; no request is rejected. */
 const maxQueuedRequests = 1024
+
+export interface TsoStreamDeps {
+  readonly clock: Clock
+  readonly telemetry: Telemetry
+  /** Returns the current lapse of the leader lease, during which requests wait. A standalone PD has no lease. */
+  readonly leaseLapse?: () => LeaseLapse | undefined
+}
 
 /**
  * Binds the Tso stream, which sends one response per request, in order. Most requests are served synchronously.
@@ -28,13 +37,13 @@ const maxQueuedRequests = 1024
  * OK. The server therefore ends the stream with OK once the client has half-closed. It must not do so earlier, because
  * TiKV would treat that as a leader change.
  */
-export function tsoBinding(pd: EmbeddedPlacementDriver, clock: Clock, telemetry: Telemetry): MethodBinding {
-  const duration = telemetry.histogram({
+export function tsoBinding(pd: EmbeddedPlacementDriver, deps: TsoStreamDeps): MethodBinding {
+  const duration = deps.telemetry.histogram({
     name: 'pd_server_handle_tso_duration_seconds',
     help: 'Duration of TSO requests.',
   })
   return streaming(pdMethods.tso, (stream) => {
-    new TsoStream(pd, stream, clock, duration)
+    new TsoStream(pd, stream, deps, duration)
   })
 }
 
@@ -55,12 +64,12 @@ type TsoStreamState = 'open' | 'half-closed' | 'ended'
 class TsoStream {
   readonly #pd: EmbeddedPlacementDriver
   readonly #stream: RpcStream<TsoRequest, TsoResponse>
-  readonly #clock: Clock
+  readonly #deps: TsoStreamDeps
   readonly #duration: Histogram
   readonly #queue: QueuedRequest[] = []
   /**
-   * True while the request at the head of the queue waits for a TSO window to be persisted or for the physical time to
-   * advance.
+   * True while the request at the head of the queue waits for a TSO window to be persisted, for the physical time to
+   * advance, or for the leader lease to be renewed.
    */
   #isHeadBlocked = false
   /** True from a write that fills the stream's send buffer until the buffer drains. */
@@ -72,12 +81,12 @@ class TsoStream {
   constructor(
     pd: EmbeddedPlacementDriver,
     stream: RpcStream<TsoRequest, TsoResponse>,
-    clock: Clock,
+    deps: TsoStreamDeps,
     duration: Histogram,
   ) {
     this.#pd = pd
     this.#stream = stream
-    this.#clock = clock
+    this.#deps = deps
     this.#duration = duration
 
     stream.onMessage((request) => this.#receive(request))
@@ -103,7 +112,7 @@ class TsoStream {
 
   #receive(request: TsoRequest): void {
     if (this.#state === 'ended') return
-    this.#queue.push({ request, receivedAt: this.#clock.now(), release: this.#stream.retainMessage?.() })
+    this.#queue.push({ request, receivedAt: this.#deps.clock.now(), release: this.#stream.retainMessage?.() })
     this.#processQueue()
     if (this.#queue.length >= maxQueuedRequests && !this.#paused) {
       this.#paused = true
@@ -126,7 +135,7 @@ class TsoStream {
         this.#respond(next, timestamp)
       }
     } catch (error) {
-      this.#fail(error)
+      this.#retryOrFail(error)
       return
     }
 
@@ -152,8 +161,21 @@ class TsoStream {
         this.#respond(next, timestamp)
         this.#processQueue()
       },
-      (error) => this.#fail(error),
+      (error) => this.#retryOrFail(error),
     )
+  }
+
+  #retryOrFail(error: unknown): void {
+    const lapse = error instanceof PdNotLeaderError ? this.#deps.leaseLapse?.() : undefined
+    if (lapse === undefined) {
+      this.#fail(error)
+      return
+    }
+    this.#isHeadBlocked = true
+    void lapse.ended.then(() => {
+      this.#isHeadBlocked = false
+      this.#processQueue()
+    })
   }
 
   #respond({ request, receivedAt }: QueuedRequest, timestamp: Timestamp): void {
@@ -162,7 +184,7 @@ class TsoStream {
       count: request.count,
       timestamp: { physical: physicalMs(timestamp), logical: logicalPart(timestamp), suffixBits: 0 },
     })
-    this.#duration.observe((this.#clock.now() - receivedAt) / 1000)
+    this.#duration.observe((this.#deps.clock.now() - receivedAt) / 1000)
     if (!canWriteMore) this.#isWriteBufferFull = true
   }
 
