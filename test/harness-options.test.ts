@@ -5,7 +5,12 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 
-const [chaos, sim] = ['conformance/src/chaos/main.ts', 'sim/src/main.ts']
+const [bench, chaos, sim] = ['bench/src/main.ts', 'conformance/src/chaos/main.ts', 'sim/src/main.ts']
+
+function run(program: string, flags: string) {
+  const args = ['--conditions=stratakv-source', '--import', './test/run-typescript.mjs', program, ...flags.split(' ')]
+  return promisify(execFile)(process.execPath, args, { cwd: join(import.meta.dirname, '..') })
+}
 
 it.each([
   [chaos, '--clients nope --clients kv', "--clients has no 'nope'"],
@@ -14,9 +19,20 @@ it.each([
   [sim, '--kv --fault nope --fault kill', '--fault is given twice'],
   [sim, '--only', '--only needs --feature'],
 ])('%s rejects %s', async (program, flags, message) => {
-  const args = ['--conditions=stratakv-source', '--import', './test/run-typescript.mjs', program, ...flags.split(' ')]
+  await expect(run(program, flags)).rejects.toMatchObject({ code: 2, stderr: expect.stringContaining(message) })
+})
 
-  const run = promisify(execFile)(process.execPath, args, { cwd: join(import.meta.dirname, '..') })
+it('a benchmark fails if one word of --only selects nothing', async () => {
+  const result = run(bench, 'leader-balance --quick --only 3-stores,nope')
 
-  await expect(run).rejects.toMatchObject({ code: 2, stderr: expect.stringContaining(message) })
+  await expect(result).rejects.toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('Failed: --only nope selected nothing.'),
+  })
+})
+
+it('a benchmark accepts two words of --only that select the same case', async () => {
+  const { stdout } = await run(bench, 'leader-balance --quick --only 3-stores,20ms')
+
+  expect(stdout).toContain('time-to-balance/3-stores/20ms')
 })

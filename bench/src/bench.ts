@@ -10,7 +10,10 @@ export interface BenchContext {
   readonly seed: number
   /** The commit to compare with (`--against`), for benchmarks that compare builds. */
   readonly against: string | undefined
-  /** Returns whether `--only` selects the case, or group of cases, with this name. Always true without `--only`. */
+  /**
+   * Returns whether `--only` selects the case, or group of cases, with this name. Always true without `--only`. Call it
+   * for every name: the run fails if a word of `--only` has matched none.
+   */
   isSelected(caseName: string): boolean
 }
 

@@ -53,8 +53,13 @@ async function main(args: string[]): Promise<number> {
     console.error(`${bench.name} does not support --against: it does not compare builds`)
     return 2
   }
-  const isSelected = (caseName: string): boolean =>
-    filters === undefined || filters.some((word) => caseName.includes(word))
+  const unmatchedFilters = new Set(filters)
+  const isSelected = (caseName: string): boolean => {
+    if (filters === undefined) return true
+    const matches = filters.filter((word) => caseName.includes(word))
+    for (const word of matches) unmatchedFilters.delete(word)
+    return matches.length > 0
+  }
   const quick = values.quick === true
   const json = values.json === true
   const report = createReport({
@@ -69,6 +74,7 @@ async function main(args: string[]): Promise<number> {
     writeTable: (line) => (json ? console.error(line) : console.log(line)),
   })
   await bench.run({ quick, report, seed, against, isSelected })
+  for (const word of unmatchedFilters) report.fail(`--only ${word} selected nothing.`)
   report.end()
   return report.hasFailed ? 1 : 0
 }

@@ -107,9 +107,12 @@ export const flowControlBench: Bench = {
 
 async function run(context: BenchContext): Promise<void> {
   const { report, quick, seed, isSelected } = context
-  const selectedVariants = variants.filter(({ impl }) => loads.some(({ name }) => isSelected(`${name}/${impl}`)))
+  const selectedCases = loads.flatMap(({ name }) => variants.map(({ impl }) => `${name}/${impl}`)).filter(isSelected)
+  const selectedVariants = variants.filter(({ impl }) =>
+    loads.some(({ name }) => selectedCases.includes(`${name}/${impl}`)),
+  )
   const selectedLoads = loads
-    .filter(({ name }) => variants.some(({ impl }) => isSelected(`${name}/${impl}`)))
+    .filter(({ name }) => variants.some(({ impl }) => selectedCases.includes(`${name}/${impl}`)))
     .slice(0, quick ? 1 : undefined)
   const phaseSeconds = quick
     ? { fill: 1, sustained: 1, warmup: 1, load: 2 }
