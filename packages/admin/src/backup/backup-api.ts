@@ -44,7 +44,8 @@ export interface VerifyOptions {
 export interface BackupOptions extends Omit<VerifyOptions, 'identities'>, KeySelection {
   /**
    * Encrypts the backup to these age public keys, so that the private key of any one of them can read it. It cannot be
-   * combined with `range`, whose keys would be in the manifest. An interrupted scan starts over. Default: no encryption.
+   * combined with `range`, whose keys would be in the manifest. An interrupted scan starts over. The keys must be either
+   * all post-quantum or all classic. Default: no encryption.
    */
   readonly recipients?: readonly string[] | undefined
   /**

@@ -44,6 +44,9 @@ export async function parseRecipients(keys: readonly string[] | undefined): Prom
       throw new InvalidArgumentError(`options.recipients[${index}]`, 'must be an age public key: age1… or age1pq1…')
     }
   }
+  // age refuses such a mix, because the classic key would defeat the post-quantum one.
+  if (new Set(keys?.map((key) => key.startsWith('age1pq1'))).size > 1)
+    throw new InvalidArgumentError('options.recipients', 'must not mix post-quantum keys (age1pq1…) with classic keys')
   return keys && [...new Set(keys)].sort()
 }
 

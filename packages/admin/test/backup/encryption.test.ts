@@ -20,7 +20,13 @@ import {
 import { checksum, newDisk } from '../support/backup-disk.ts'
 import { contentOf, follow, openNode, restored } from '../support/live-backup.ts'
 
+async function generatePostQuantumKeyPair() {
+  const identity = await generateHybridIdentity()
+  return { identity, recipient: await identityToRecipient(identity) }
+}
+
 const [ann, bob] = [await generateBackupKeyPair(), await generateBackupKeyPair()]
+const [postQuantumAnn, postQuantumBob] = [await generatePostQuantumKeyPair(), await generatePostQuantumKeyPair()]
 const [toAnn, asAnn] = [{ recipients: [ann.recipient] }, { identities: [ann.identity] }]
 
 let root: string
@@ -62,14 +68,16 @@ it('keeps keys and values out of a full, a followed and an incremental backup, a
     expect(await contentOf(target, mode)).toEqual(await contentOf(source, mode))
 })
 
-it('writes age files that each recipient can read, and restores a part of them', async () => {
-  const hybrid = await generateHybridIdentity()
+it.each([
+  { type: 'classic', first: ann, second: bob },
+  { type: 'post-quantum', first: postQuantumAnn, second: postQuantumBob },
+])('writes age files that each $type recipient can read, and restores a part of them', async ({ first, second }) => {
   for (const key of ['a', 'b', 'c']) await put(key, key)
-  await backUp('full', { recipients: [ann.recipient, await identityToRecipient(hybrid)] })
+  await backUp('full', { recipients: [first.recipient, second.recipient] })
   const range = { start: Buffer.from('b'), end: Buffer.from('c') }
-  expect(await restored(at('full'), { identities: [hybrid], keyspace: 'DEFAULT', range })).toEqual({ b: 'b' })
+  expect(await restored(at('full'), { identities: [second.identity], keyspace: 'DEFAULT', range })).toEqual({ b: 'b' })
   const decrypter = new Decrypter()
-  decrypter.addIdentity(ann.identity)
+  decrypter.addIdentity(first.identity)
   expect(await decrypter.decrypt(await readFile(at('full/data-000001.skb')), 'text')).toMatch(/^STRATABK/)
 })
 
@@ -132,6 +140,7 @@ it('never continues in clear text, and rejects a key for a backup that is not en
 
 it.each<[string, () => Promise<unknown>]>([
   ['options.recipients', () => backUp('x', { recipients: [] })],
+  ['options.recipients', () => backUp('x', { recipients: [ann.recipient, postQuantumBob.recipient] })],
   ['options.recipients[0]', () => backUp('x', { recipients: [ann.identity] })],
   ['options.recipients[1]', () => backUp('x', { recipients: [ann.recipient, bob.recipient.slice(0, -1)] })],
   ['options.recipients', () => backUp('x', { ...toAnn, keyspace: 'DEFAULT', range: { start: Uint8Array.of(1) } })],
