@@ -60,6 +60,11 @@ const minSearchIntervalMs = 50
 /** A call without a response checks this often whether its leader was replaced. */
 const recheckIntervalMs = 250
 /**
+ * While a search has waited less than this for a leader that has not failed, it queries the other members only once per
+ * `recheckIntervalMs`. Such a leader is usually overloaded, and frequent queries from all clients add to the overload.
+ */
+const maxSlowResponseMs = 750
+/**
  * Interval between refreshes of the member list. Refreshing only after a failure would be too late, because all known
  * members may have been replaced by then.
  */
@@ -254,6 +259,7 @@ export class PdMembers {
 
     return new Promise((resolve, reject) => {
       const { clock } = this.#deps
+      const startedAt = clock.now()
       const queried = new Set<string>()
       /** Counts only the first query of each member. */
       let inFlightCount = 0
@@ -276,7 +282,8 @@ export class PdMembers {
           leader === undefined ? repeatLater(address) : finish(() => resolve(leader))
         // A member that fails now is left to the next search.
         const repeat = () => void query(address).then(onResponse, () => {})
-        repeatTimers.set(address, clock.after(minSearchIntervalMs, repeat))
+        const isLeaderSlow = this.#leader !== undefined && clock.now() - startedAt < maxSlowResponseMs
+        repeatTimers.set(address, clock.after(isLeaderSlow ? recheckIntervalMs : minSearchIntervalMs, repeat))
       }
 
       const queryNext = () => {

@@ -72,6 +72,25 @@ describe('PD client during a leader change', () => {
     pds.clock.assertIdle()
   })
 
+  it.each([
+    ['a call', (pd: PdClient) => pd.allocateIds(1)],
+    ['a timestamp', (pd: PdClient) => pd.timestamps(1)],
+  ])('%s that waits a second for the leader queries the others at most four times each', async (_what, request) => {
+    const pds = scriptedPds()
+    const pd = pds.client()
+    await request(pd)
+    await pds.clock.advance(1000)
+    pds.frozen.add(first)
+    const callsBefore = pds.memberCalls
+    const response: Promise<unknown> = request(pd)
+    await pds.clock.advance(1000)
+    const [leaderQueryCount, followerCount] = [1, 2]
+    expect(pds.memberCalls - callsBefore).toBeLessThanOrEqual(leaderQueryCount + 4 * followerCount)
+    electSecond(pds)
+    await pds.clock.settle(response, 5000)
+    pd.close()
+  })
+
   it('abandons an unresponsive leader as soon as another is elected', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
