@@ -5,8 +5,10 @@ import { expect, it, onTestFinished } from 'vitest'
 import { handshakeMethod } from '../src/transport/handshake.ts'
 import { StoreProber } from '../src/transport/store-prober.ts'
 
+const requestsPerProbe = 5
+
 /** Store 1 probes store 2 over a link that delays each request by `delayMs`. */
-function probeOver(delayMs: (request: { index: number; paddingBytes: number }) => number) {
+function probeOver(delayMs: (request: { index: number; paddingBytes: number }) => number, intervalMs = 5000) {
   const clock = simulatedClock()
   const servers = new InProcessServers()
   let index = 0
@@ -18,9 +20,9 @@ function probeOver(delayMs: (request: { index: number; paddingBytes: number }) =
   ])
   const placementDriver = { stores: async () => [{ id: 2, address: 'store2:20160' } as StoreMeta] }
   const deps = { clock, rpc: inProcessRpc({ clock }, servers), placementDriver }
-  const prober = new StoreProber(deps, { clusterId: 7n, storeId: 1 }, 5000, 5)
+  const prober = new StoreProber(deps, { clusterId: 7n, storeId: 1 }, intervalMs, requestsPerProbe)
   onTestFinished(() => prober.close())
-  return { clock, prober }
+  return { clock, prober, requestCount: () => index }
 }
 
 it('does not reach a store over a link that drops large packets', async () => {
@@ -48,4 +50,12 @@ it.each<[string, (request: { index: number }) => number]>([
   await clock.advance(60_000)
   expect(prober.results).toEqual({ 2: true })
   expect(prober.slowStores).toEqual([])
+})
+
+it('with a short interval, sends the additional requests that reveal packet loss only once in 5 s', async () => {
+  const [intervalMs, roundCount] = [500, 20]
+  const { clock, requestCount } = probeOver(() => 0, intervalMs)
+  await clock.advance((roundCount + 0.5) * intervalMs)
+  const lossRoundCount = 2
+  expect(requestCount()).toBe(roundCount + lossRoundCount * (requestsPerProbe - 1))
 })

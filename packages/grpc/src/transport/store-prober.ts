@@ -16,6 +16,8 @@ const padding = { 'stratakv-padding': '~'.repeat(8192) }
 /** TCP's minimum retransmission timeout on Linux. */
 const retransmissionMs = 200
 const recentProbeCount = 8
+/** Packet loss is measured no more often than this, because it takes several requests between each pair of stores. */
+const minLossIntervalMs = 5000
 
 /**
  * Checks periodically which other stores this one can reach at their advertised addresses. Raft's traffic does not show
@@ -27,14 +29,16 @@ export class StoreProber {
   readonly #intervalMs: number
   readonly #requestCount: number
   readonly #results = new Map<StoreId, boolean>()
-  /** For each recent probe that succeeded, the durations of its requests. That of a failed request is `Infinity`. */
+  /** For each recent probe that measured packet loss, the durations of its requests. That of a failed request is `Infinity`. */
   readonly #durationsMs = new Map<StoreId, readonly (readonly number[])[]>()
+  #roundCount = 0
   #timer: Timer | undefined
   #isClosed = false
 
   /**
    * @param intervalMs the pause before each round
    * @param requestCount the number of consecutive requests in a probe. More of them reveal a lower rate of packet loss.
+   * Only one round in 5 s measures that. In the others, a probe is one request.
    */
   constructor(
     deps: StoreProberDeps,
@@ -81,16 +85,17 @@ export class StoreProber {
     for (const known of [this.#results, this.#durationsMs])
       for (const id of known.keys()) if (!others.some((store) => store.id === id)) known.delete(id)
 
-    await Promise.all(others.map((store) => this.#probe(store)))
+    const measuresLoss = this.#roundCount++ % Math.ceil(minLossIntervalMs / this.#intervalMs) === 0
+    await Promise.all(others.map((store) => this.#probe(store, measuresLoss)))
   }
 
-  async #probe(store: StoreMeta): Promise<void> {
+  async #probe(store: StoreMeta, measuresLoss: boolean): Promise<void> {
     const durationsMs = [await this.#timeRequest(store, padding)]
     // The first attempt may find a connection that had broken earlier.
     if (!Number.isFinite(durationsMs[0])) durationsMs.push(await this.#timeRequest(store, padding))
     const isReached = durationsMs.some(Number.isFinite)
     this.#results.set(store.id, isReached)
-    if (!isReached) return
+    if (!isReached || !measuresLoss) return
 
     while (durationsMs.length < this.#requestCount && durationsMs.every(Number.isFinite))
       durationsMs.push(await this.#timeRequest(store))
