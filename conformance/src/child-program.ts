@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process'
+import { constants } from 'node:os'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { type Clock, systemClock } from '@stratakv/core'
@@ -18,6 +19,12 @@ export interface ProgramOptions {
   readonly onLine?: (line: string) => void
   /** If true, the process has a standard input, which `writeLine` writes to. Default: false. */
   readonly hasStdin?: boolean
+  /**
+   * If true, the process leads a new session. Use it for all processes that saturate the CPU beside supervised stores.
+   * Linux divides CPU time among sessions first (`sched(7)`, autogroups) and each such store has one, so processes that
+   * share a session starve. Default: false.
+   */
+  readonly hasOwnSession?: boolean
 }
 
 /** A process could not be started, or exited abnormally. */
@@ -36,8 +43,8 @@ const running = new Set<ChildProcess>()
 process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL')
 })
-for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-  process.once(signal, () => process.exit(signal === 'SIGINT' ? 130 : 143))
+for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const) {
+  process.once(signal, () => process.exit(128 + constants.signals[signal]))
 }
 
 /** One child process, always signaled by PID and never by name. */
@@ -52,6 +59,7 @@ export class ChildProgram {
       ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
       env: { ...process.env, ...options.env },
       stdio: [options.hasStdin ? 'pipe' : 'ignore', 'pipe', 'pipe'],
+      detached: options.hasOwnSession ?? false,
     })
     // A line written to a process that has just exited is lost. `exited` reports the exit.
     child.stdin?.on('error', () => {})

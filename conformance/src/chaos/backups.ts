@@ -159,7 +159,10 @@ export class Backups {
     if (output.some(isForked)) return false
     const lines: string[] = []
     const args = ['backup', this.#followed, '--follow', '--flush-interval', '1s', '--json', ...clusterFlags]
-    const program = new ChildProgram(process.execPath, [commandPath(), ...args], { onLine: (line) => lines.push(line) })
+    const program = new ChildProgram(process.execPath, [commandPath(), ...args], {
+      hasOwnSession: true,
+      onLine: (line) => lines.push(line),
+    })
     const follower = { program, lines, hasExited: false }
     void program.exited.then(({ code, signal }) => {
       follower.hasExited = true

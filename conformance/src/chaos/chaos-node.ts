@@ -6,7 +6,8 @@ import { type Clock, sleep } from '@stratakv/core'
 import { ProgramFailedError } from '../child-program.ts'
 import type { Machine } from '../machine-cluster.ts'
 import { poll } from '../poll.ts'
-import { blockLinks, LinkProxy, type LinkState } from './link-proxy.ts'
+import type { LinkState } from './link-proxy.ts'
+import type { Network } from './network.ts'
 
 /** The arguments that make Node.js load `preload.ts`. */
 export const preloadArgs: readonly string[] = ['--import', new URL('preload.js', import.meta.url).href]
@@ -14,6 +15,7 @@ export const preloadArgs: readonly string[] = ['--import', new URL('preload.js',
 export interface ChaosNodeDeps {
   readonly directory: string
   readonly clock: Clock
+  readonly network: Network
   /** Called if the process exits unexpectedly. */
   readonly fail: (error: Error) => void
   /** The compiled `faulty-sync.c`, if this machine can build it. */
@@ -24,14 +26,16 @@ export interface ChaosNodeDeps {
 export class ChaosNode {
   readonly machine: Machine
   /**
-   * For each other node, the proxies that carry this node's connections to it: one per store and one for its PD.
+   * For each other node, the ports of the proxies that carry this node's connections to it: one per store and one for
+   * its PD.
    */
-  readonly outboundProxies = new Map<ChaosNode, LinkProxy[]>()
+  readonly outboundProxies = new Map<ChaosNode, number[]>()
   /** The proxies that carry the connections of this node's store processes to all PD members, before the others do. */
-  readonly #storeToPdProxies: LinkProxy[] = []
+  readonly #storeToPdProxies: number[] = []
   /** The value of `--stores` at the next start. */
   storeCount: number
   readonly #clock: Clock
+  readonly #network: Network
   readonly #env = {
     CHAOS_CLOCK_OFFSET_MS: '0',
     CHAOS_CLOCK_FILE: '',
@@ -47,10 +51,11 @@ export class ChaosNode {
   /** The output since the start, while it is being collected. */
   #lines: string[] | undefined
 
-  constructor(machine: Machine, { directory, clock, fail, syncLibrary }: ChaosNodeDeps) {
+  constructor(machine: Machine, { directory, clock, network, fail, syncLibrary }: ChaosNodeDeps) {
     this.machine = machine
     this.storeCount = machine.storeAddresses.length
     this.#clock = clock
+    this.#network = network
     const logPath = join(directory, `${this.name.replace(' ', '-')}.log`)
     this.#env.CHAOS_CLOCK_FILE = logPath.replace(/log$/, 'clock')
     this.#env.CHAOS_SYNC_FILE = logPath.replace(/log$/, 'sync')
@@ -60,6 +65,7 @@ export class ChaosNode {
       nodeArgs: preloadArgs,
       env: this.#env,
       hasStdin: true,
+      hasOwnSession: true,
       onUnexpectedExit: (error) => this.#isExitExpected || fail(error),
       onLine: (line) => {
         // Prefix each line with the runner's time, because clock jumps distort the node's own timestamps.
@@ -85,21 +91,19 @@ export class ChaosNode {
   async setUpProxies(nodes: readonly ChaosNode[]): Promise<void> {
     const routes: Record<number, number> = {}
     for (const node of nodes.filter((other) => other !== this)) {
-      const proxies: LinkProxy[] = []
+      const proxies: number[] = []
       this.outboundProxies.set(node, proxies)
       for (const address of [...node.machine.storeAddresses, node.machine.pdAddress]) {
         const port = Number(address.split(':')[1])
-        const proxy = new LinkProxy(port)
-        proxies.push(proxy)
-        routes[port] = await proxy.listen()
+        routes[port] = await this.#network.addProxy(port)
+        proxies.push(routes[port])
       }
     }
     this.#env.CHAOS_ROUTES = JSON.stringify(routes)
     for (const { machine } of nodes) {
       const port = Number(machine.pdAddress.split(':')[1])
-      const proxy = new LinkProxy(routes[port] ?? port)
-      this.#storeToPdProxies.push(proxy)
-      routes[port] = await proxy.listen()
+      routes[port] = await this.#network.addProxy(routes[port] ?? port)
+      this.#storeToPdProxies.push(routes[port])
     }
     this.#env.CHAOS_STORE_ROUTES = JSON.stringify(routes)
   }
@@ -110,7 +114,7 @@ export class ChaosNode {
    * @returns whether traffic was blocked
    */
   cutStoresOffFromPd(state: LinkState, durationMs: number): Promise<boolean> {
-    return blockLinks(this.#storeToPdProxies, state, this.#clock, durationMs)
+    return this.#network.block(this.#storeToPdProxies, state, durationMs)
   }
 
   /**

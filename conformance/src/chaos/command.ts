@@ -12,7 +12,9 @@ export async function runCommand(
   log: (line: string) => void,
   ...args: string[]
 ): Promise<{ readonly isOk: boolean; readonly output: string }> {
-  const { code, lines, timedOut } = await runProgram(process.execPath, [commandPath(), ...args], maxCommandMs)
+  const { code, lines, timedOut } = await runProgram(process.execPath, [commandPath(), ...args], maxCommandMs, {
+    hasOwnSession: true,
+  })
   const [command, output] = [`stratakv ${args.join(' ')}`, lines.join('\n')]
   if (code !== 0 || args[1] !== 'status')
     log(`${command}: exit code ${code}: ${lines.slice(-3).join(' | ').slice(0, 600)}`)

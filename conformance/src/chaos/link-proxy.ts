@@ -1,6 +1,5 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
-import { type Clock, sleep } from '@stratakv/core'
 
 /**
  * `open` forwards data. `stall` buffers data and delivers it late, as TCP does after packet loss. `reset` closes a
@@ -73,19 +72,4 @@ export class LinkProxy {
       }
     })
   }
-}
-
-/** Puts the proxies into `state` for `durationMs`. @returns whether traffic was blocked */
-export async function blockLinks(
-  proxies: readonly LinkProxy[],
-  state: LinkState,
-  clock: Clock,
-  durationMs: number,
-): Promise<boolean> {
-  const blockedCount = () => proxies.reduce((sum, proxy) => sum + proxy.blockedCount, 0)
-  const before = blockedCount()
-  for (const proxy of proxies) proxy.setState(state)
-  await sleep(clock, durationMs)
-  for (const proxy of proxies) proxy.setState('open')
-  return blockedCount() > before
 }

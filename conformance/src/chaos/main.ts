@@ -23,6 +23,7 @@ import { Epoch, type EpochDeps, maxRecoveryMs, readState } from './epoch.ts'
 import { writeRecords } from './history.ts'
 import { kvKeyspace } from './kv-workload.ts'
 import { multiStoreKinds, Nemesis, nemesisKinds } from './nemesis.ts'
+import { Network } from './network.ts'
 import { Operator } from './operator.ts'
 import { Standby } from './standby.ts'
 import { VersionSwitcher } from './version-switcher.ts'
@@ -92,7 +93,10 @@ const failure = new Promise<never>((_, reject) => {
 const faultySync = buildDiskFault('faulty-sync', directory)
 if ('missing' in faultySync) reporter.skip('slow, hung and failing syncs', faultySync.missing)
 const syncLibrary = 'path' in faultySync ? faultySync.path : undefined
-const nodes = cluster.machines.map((machine) => new ChaosNode(machine, { directory, clock, fail, syncLibrary }))
+const network = new Network(clock, fail)
+const nodes = cluster.machines.map(
+  (machine) => new ChaosNode(machine, { directory, clock, network, fail, syncLibrary }),
+)
 const pd = cluster.machines.map(({ pdAddress }) => pdAddress)
 const clientsDeps = { pd, security: credentials?.of('app'), directory, clock, random, log, fail }
 const epochDeps: EpochDeps = { ...clientsDeps, createClients: (...args) => createClients(clientsDeps, ...args) }
@@ -103,6 +107,7 @@ const versions = faults?.includes('switch-version') ? await VersionSwitcher.crea
 const nemesis = new Nemesis({
   ...deps,
   random,
+  network,
   operator,
   versions,
   hasSyncFaults: syncLibrary !== undefined,

@@ -11,7 +11,7 @@ import { Elections } from './elections.ts'
 import type { Epoch } from './epoch.ts'
 import { readAheadOfPd } from './future-reader.ts'
 import { keyOf, slotCount } from './history.ts'
-import { blockLinks } from './link-proxy.ts'
+import type { Network } from './network.ts'
 import { type Operator, type OperatorAction, operatorActions } from './operator.ts'
 import type { VersionSwitcher } from './version-switcher.ts'
 
@@ -56,6 +56,7 @@ const maxOperatorMs = 10_000
 export interface NemesisDeps {
   readonly cluster: MachineCluster
   readonly nodes: readonly ChaosNode[]
+  readonly network: Network
   readonly operator: Operator
   readonly clock: Clock
   readonly random: SeededRandom
@@ -202,7 +203,7 @@ export class Nemesis {
     const durationMs = 2000 + randomBelow(random, 6000)
     const proxies = pairs.flatMap(([from, to]) => from.outboundProxies.get(to)!)
     const detail = `(${state}) ${pairs.map(([from, to]) => `${from.name} -> ${to.name}`).join(', ')}`
-    return this.#inject('partition', detail, () => blockLinks(proxies, state, this.#deps.clock, durationMs))
+    return this.#inject('partition', detail, () => this.#deps.network.block(proxies, state, durationMs))
   }
 
   async #readAhead(random: Random): Promise<void> {

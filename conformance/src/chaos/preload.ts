@@ -1,6 +1,6 @@
 /*
  * Loaded into each node with `node --import`, so that faults need neither root nor hooks in the server. It shifts
- * the wall clock, and routes connections to other nodes through the runner's proxies.
+ * the wall clock, and routes connections to other nodes through the proxies of `network.ts`.
  */
 import { readFileSync, watchFile } from 'node:fs'
 import { createRequire, syncBuiltinESMExports } from 'node:module'

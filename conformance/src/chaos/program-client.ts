@@ -53,7 +53,7 @@ export class ProgramClient {
       this.#pending.get(id)?.({ outcome, results })
       this.#pending.delete(id)
     }
-    this.#program = new ChildProgram(command, args, { hasStdin: true, onLine })
+    this.#program = new ChildProgram(command, args, { hasStdin: true, hasOwnSession: true, onLine })
     this.#program.exited.then(({ code, signal }) => {
       if (this.#isClosed) return
       fail(new ProgramFailedError(command, `exited unexpectedly (${signal ?? code})\n${output.text}`))

@@ -43,6 +43,7 @@ export class Standby {
       ...['--pd-addr', this.pdAddress, '--addr', `127.0.0.1:${store}`, '--status-addr', ''],
     ])
     this.#process.options = {
+      hasOwnSession: true,
       onUnexpectedExit: fail,
       onLine: (line) => appendFileSync(`${this.#dataDir}.log`, `${(clock.now() / 1000).toFixed(3)} ${line}\n`),
     }
