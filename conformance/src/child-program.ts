@@ -22,7 +22,7 @@ export interface ProgramOptions {
   /**
    * If true, the process leads a new session. Use it for all processes that saturate the CPU beside supervised stores.
    * Linux divides CPU time among sessions first (`sched(7)`, autogroups) and each such store has one, so processes that
-   * share a session starve. Default: false.
+   * share a session starve. The process survives a SIGKILL of this one's process group. Default: false.
    */
   readonly hasOwnSession?: boolean
 }
@@ -43,8 +43,8 @@ const running = new Set<ChildProcess>()
 process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL')
 })
-for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const) {
-  process.once(signal, () => process.exit(128 + constants.signals[signal]))
+for (const signal of ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const) {
+  process.on(signal, () => process.exit(128 + constants.signals[signal]))
 }
 
 /** One child process, always signaled by PID and never by name. */

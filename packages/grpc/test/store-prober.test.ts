@@ -59,3 +59,11 @@ it('with a short interval, sends the additional requests that reveal packet loss
   const lossRoundCount = 2
   expect(requestCount()).toBe(roundCount + lossRoundCount * (requestsPerProbe - 1))
 })
+
+it('with a short interval, measures packet loss in every round if the rounds are slow', async () => {
+  const [intervalMs, requestMs] = [500, 1000]
+  const { clock, requestCount } = probeOver(() => requestMs, intervalMs)
+  const roundCount = 3
+  await clock.advance(roundCount * (intervalMs + requestsPerProbe * requestMs))
+  expect(requestCount()).toBe(roundCount * requestsPerProbe)
+})

@@ -31,14 +31,14 @@ export class StoreProber {
   readonly #results = new Map<StoreId, boolean>()
   /** For each recent probe that measured packet loss, the durations of its requests. That of a failed request is `Infinity`. */
   readonly #durationsMs = new Map<StoreId, readonly (readonly number[])[]>()
-  #roundCount = 0
+  #lossMeasuredAt = Number.NEGATIVE_INFINITY
   #timer: Timer | undefined
   #isClosed = false
 
   /**
    * @param intervalMs the pause before each round
    * @param requestCount the number of consecutive requests in a probe. More of them reveal a lower rate of packet loss.
-   * Only one round in 5 s measures that. In the others, a probe is one request.
+   * At most one round in 5 s measures that. In the others, a probe is one request.
    */
   constructor(
     deps: StoreProberDeps,
@@ -85,7 +85,9 @@ export class StoreProber {
     for (const known of [this.#results, this.#durationsMs])
       for (const id of known.keys()) if (!others.some((store) => store.id === id)) known.delete(id)
 
-    const measuresLoss = this.#roundCount++ % Math.ceil(minLossIntervalMs / this.#intervalMs) === 0
+    const now = this.#deps.clock.now()
+    const measuresLoss = now - this.#lossMeasuredAt >= minLossIntervalMs
+    if (measuresLoss) this.#lossMeasuredAt = now
     await Promise.all(others.map((store) => this.#probe(store, measuresLoss)))
   }
 
