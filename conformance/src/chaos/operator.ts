@@ -6,7 +6,7 @@ import { type Clock, type Random, randomBelow, sleep } from '@stratakv/core'
 import type { MachineCluster } from '../machine-cluster.ts'
 import { pick } from '../pick.ts'
 import { poll } from '../poll.ts'
-import { voterCount } from '../strata-cluster.ts'
+import { type PdRegion, voterCount } from '../strata-cluster.ts'
 import type { ChaosNode } from './chaos-node.ts'
 import { isStackTrace, runCommand } from './command.ts'
 import { type Epoch, maxRecoveryMs } from './epoch.ts'
@@ -77,11 +77,14 @@ export class Operator {
   }
 
   /**
-   * Waits until every region has exactly one voter on each machine, and PD too. Two machines can serve all requests, so
-   * no other check would detect a third that never catches up.
+   * Waits until PD has one voter on each machine, and until every region has been seen with exactly that too. Two
+   * machines can serve all requests, so no other check would detect a third that never catches up.
+   *
+   * The regions need not be in that state at the same time, because PD and the nemesis keep moving replicas.
    */
   waitForReplication(): Promise<void> {
     const { cluster, nodes, clock } = this.#deps
+    const replicatedIds = new Set<number>()
     return poll(clock, 2 * maxRecoveryMs, 'the replicas did not catch up', async () => {
       const { members } = (await cluster.request('members')) as { members: { is_learner?: boolean }[] }
       assert(members.length === nodes.length && !members.some(({ is_learner }) => is_learner), JSON.stringify(members))
@@ -89,16 +92,10 @@ export class Operator {
       assert(count === nodes.reduce((sum, { storeCount }) => sum + storeCount, 0), `PD has ${count} stores`)
       const regions = await cluster.regions()
       assert(regions.length > 0, 'PD has no regions')
-      for (const machine of cluster.machines) {
-        const storeIds = await cluster.storeIdsOf(machine)
-        for (const region of regions) {
-          const localCount = region.peers.filter(({ store_id }) => storeIds.includes(store_id)).length
-          assert(
-            region.leader?.store_id && voterCount(region) === nodes.length && localCount === 1,
-            JSON.stringify(region),
-          )
-        }
-      }
+      const storeIdsByMachine = await Promise.all(cluster.machines.map((machine) => cluster.storeIdsOf(machine)))
+      for (const region of regions) if (isReplicated(region, storeIdsByMachine)) replicatedIds.add(region.id)
+      const lagging = regions.find(({ id }) => !replicatedIds.has(id))
+      assert(lagging === undefined, JSON.stringify(lagging))
     })
   }
 
@@ -209,6 +206,15 @@ export class Operator {
       ...(this.#deps.cluster.credentials?.flags('admin') ?? []),
     )
   }
+}
+
+/** Whether the region has a leader, one voter that has caught up on each machine, and no other replica there. */
+function isReplicated(region: PdRegion, storeIdsByMachine: readonly (readonly number[])[]): boolean {
+  return (
+    Boolean(region.leader?.store_id) &&
+    voterCount(region) === storeIdsByMachine.length &&
+    storeIdsByMachine.every((ids) => region.peers.filter(({ store_id }) => ids.includes(store_id)).length === 1)
+  )
 }
 
 async function putBack({ machine: { dataDir } }: ChaosNode, suffix: string): Promise<void> {

@@ -27,6 +27,11 @@ const pacing = {
   txn: { meanIntervalMs: 300, maxInFlight: 80 },
   raw: { meanIntervalMs: 400, maxInFlight: 4 },
 }
+/**
+ * The limit on operations in flight starts here, and rises by one with each success. A cold JVM is so slow that its
+ * locks expire, and with many transactions in flight they roll each other back without end.
+ */
+const initialInFlight = 4
 /** One in so many operations is followed by a burst of `burstSize` more. */
 const burstOdds = 40
 const burstSize = 16
@@ -95,12 +100,14 @@ export class ProgramWorkload implements ClientWorkload {
     const random = this.#deps.random.fork(api)
     const { meanIntervalMs, maxInFlight } = pacing[api]
     const inFlight = new Set<Promise<void>>()
+    let limit = initialInFlight
     while (!this.#isStopped) {
       const wanted = 1 + (randomBelow(random, burstOdds) === 0 ? burstSize : 0)
-      for (let count = 0; count < wanted && inFlight.size < maxInFlight; count++) {
+      for (let count = 0; count < wanted && inFlight.size < limit; count++) {
         const running = operation(random).then((result) => {
           inFlight.delete(running)
           if (result !== undefined) this.counts[result]!++
+          if (result !== 'failed' && result !== 'unknown') limit = Math.min(limit + 1, maxInFlight)
         })
         inFlight.add(running)
       }

@@ -1,5 +1,6 @@
 // @module-tag slow
 import { seededRandom, systemClock } from '@stratakv/core'
+import { simulatedClock } from '@stratakv/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { ProgramClient } from '../../src/chaos/program-client.ts'
 import { ProgramWorkload } from '../../src/chaos/program-workload.ts'
@@ -43,6 +44,27 @@ it.each([
     expect(workload.counts.failed).toBeGreaterThan(0)
     expect(() => workload.assertProgress(0, 'each-mode-and-slot')).toThrow(message)
   }, 30_000)
+})
+
+it.each([
+  { successCount: 0, limit: 4 },
+  { successCount: 10, limit: 14 },
+  { successCount: 100, limit: 80 },
+])('after $successCount commits, a client that hangs is sent $limit transactions', async ({ successCount, limit }) => {
+  const clock = simulatedClock()
+  let txnCount = 0
+  const request = (_id: string, operation: string) =>
+    new Promise((resolve) => {
+      if (operation === 'append' && ++txnCount <= successCount) resolve({ outcome: 'ok', results: ['1', '2'] })
+    })
+  const client = { waitUntilReady: async () => {}, request } as unknown as ProgramClient
+  const random = seededRandom(1)
+  const deps = { client, workloads: new Workloads(clock, random), clock, random }
+  await new ProgramWorkload('hanging', [{ lock: 'pessimistic', commit: '2pc' }], deps).start()
+
+  await clock.advance(10 * 60_000)
+
+  expect(txnCount - successCount).toBe(limit)
 })
 
 it('a client that exits fails the run', async () => {
