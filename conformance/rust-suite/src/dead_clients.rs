@@ -87,6 +87,21 @@ pub async fn async_commit(client: TransactionClient) -> CheckResult {
     skipped("the server rejected async commit; the ordinary locks were rolled back")
 }
 
+/// `cleanup_locks` asks the store to roll back an async commit without secondaries, although it counts as committed.
+pub async fn async_commit_of_one_key(client: TransactionClient) -> CheckResult {
+    fill(&client, "dead-single", 1).await?;
+    let locks = abandon(&client, "dead-single", 1, optimistic().use_async_commit()).await?;
+    if !locks[0].use_async_commit {
+        return skipped("the server rejected async commit");
+    }
+    // The first attempt fails, unless the store has already resolved the lock by itself.
+    if clean_up(&client, "dead-single").await.is_err() {
+        clean_up(&client, "dead-single").await?;
+    }
+    let new = vec![KvPair::new(key("dead-single", 0), value(100))];
+    equal("after the cleanup", new, scan_prefix(&client, "dead-single").await?)
+}
+
 /// Lock cleanup, which precedes GC, does not wait for the TTL of a lock to expire.
 pub async fn cleaned_up(client: TransactionClient) -> CheckResult {
     let old = fill(&client, "clean-a", 300).await?;

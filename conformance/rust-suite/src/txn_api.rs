@@ -48,6 +48,7 @@ pub async fn run(pd: &str, keyspace: Option<&str>) -> ExitCode {
         "dead-before-commit-is-rolled-back" => dead_clients::before_commit,
         "dead-with-many-locks-scan" => dead_clients::many_locks,
         "dead-async-commit-is-committed" => dead_clients::async_commit,
+        "cleanup-keeps-async-commit" => dead_clients::async_commit_of_one_key,
         "locks-are-cleaned-up" => dead_clients::cleaned_up,
         "bank-two-phase" => bank::two_phase,
         "bank-async-commit" => bank::async_commit,

@@ -13,7 +13,7 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { checkArgument, copyOptions, is, type Shape, withDefaults } from '@stratakv/core/internal'
-import { APIVersion } from '@stratakv/proto/kvrpcpb'
+import { APIVersion, type LockInfo } from '@stratakv/proto/kvrpcpb'
 import { type BatchTransportOptions, batchTransport, defaultBatchTransportOptions } from './batch-transport.ts'
 import type { Bytes, KeyRangeInput } from './bytes.ts'
 import { CallRunner } from './call-runner.ts'
@@ -230,6 +230,8 @@ export interface TikvClient extends AsyncDisposable {
     range?: KeyRangeInput,
     options?: ResolveLocksOptions,
   ): Promise<ResolveLocksResult>
+  /** For stores: see `AbortTxn` of `@stratakv/tikv-service`. @internal */
+  abortTxn(lock: LockInfo, options: TxnCallOptions): Promise<Timestamp>
   /**
    * Lets the stores delete the versions that were overwritten more than `keepSeconds` ago, **in all keyspaces**. TiKV without
    * TiDB keeps them forever otherwise, so call this about every ten minutes there. StrataKV does the same by itself.
@@ -401,6 +403,7 @@ function assembleClient(deps: ClientDeps, options: ClientOptions): TikvClient {
       checkArgument('options', options, validResolveLocksOptions)
       return await txn.resolveLocksBefore(safePoint, range, { ...options })
     },
+    abortTxn: (lock, options) => txn.abortTxn(lock, options),
     async gc(gcOptions) {
       checkArgument('options', gcOptions, validGcOptions)
       if (isClosed) throw new ClosedError('client')

@@ -61,6 +61,7 @@ export { deletedRangeFinder } from './deleted-range-finder.ts'
 export {
   invalidKeyRangesError,
   rawKeyTooLargeError,
+  retryLaterError,
 } from './errors.ts'
 export { GarbageCollector, type GarbageCollectorDeps, type GarbageCollectorOptions } from './gc/garbage-collector.ts'
 export {

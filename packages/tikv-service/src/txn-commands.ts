@@ -12,7 +12,6 @@ import {
   type KvPair,
   pessimisticRollbackCommand,
   prewriteCommand,
-  resolveLockCommand,
   resolveLockLiteCommand,
   type Storage,
   txnHeartbeatCommand,
@@ -22,6 +21,7 @@ import { keyErrorToMessage, lockInfoToMessage } from './key-error-message.ts'
 import { mvccInfoToMessage } from './mvcc-info-message.ts'
 import { regionErrorText } from './region-error-message.ts'
 import { checkContext, readContext, requestContext } from './request-context.ts'
+import { type RollbackGuard, resolveRegionLocks } from './resolve-region-locks.ts'
 import {
   isForceLock,
   parseTxnStatuses,
@@ -127,7 +127,7 @@ function pairToMessage(pair: KvPair): kvrpcpb.KvPair {
 /**
  * Creates the handlers of the transactional commands of tikvpb.Tikv. Each maps a request message to a response message.
  */
-export function createTxnCommands(storage: Storage, reportError: ErrorReporter) {
+export function createTxnCommands(storage: Storage, reportError: ErrorReporter, rollbackGuard?: RollbackGuard) {
   const runCommand = createCommandRunner(reportError)
   return {
     kvGet: (request: kvrpcpb.GetRequest): MaybePromise<kvrpcpb.GetResponse> =>
@@ -257,21 +257,18 @@ export function createTxnCommands(storage: Storage, reportError: ErrorReporter) 
         ),
       ),
 
-    kvResolveLock: (request: kvrpcpb.ResolveLockRequest): MaybePromise<kvrpcpb.ResolveLockResponse> =>
+    kvResolveLock: (
+      request: kvrpcpb.ResolveLockRequest,
+      call?: Pick<RpcCall, 'signal'>,
+    ): MaybePromise<kvrpcpb.ResolveLockResponse> =>
       runCommand(resolveLockErrors, async () => {
         rejectTxnFile(request)
         const context = requestContext(request.context)
         const txns = parseTxnStatuses(request)
-        const command =
-          request.keys.length > 0
-            ? resolveLockLiteCommand({
-                context,
-                keys: request.keys,
-                startTs: request.startVersion,
-                commitTs: request.commitVersion,
-              })
-            : resolveLockCommand({ context, txns })
-        await storage.execute(command, context)
+        const { keys, startVersion: startTs, commitVersion: commitTs } = request
+        if (keys.length > 0)
+          await storage.execute(resolveLockLiteCommand({ context, keys, startTs, commitTs }), context)
+        else await resolveRegionLocks(storage, rollbackGuard, { context, txns }, call?.signal)
         return kvrpcpb.ResolveLockResponse.create()
       }),
 

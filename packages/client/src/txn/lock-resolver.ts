@@ -179,6 +179,17 @@ export class LockResolver {
     return { resolved: locks.length, alive: [] }
   }
 
+  /**
+   * Decides the transaction of a prewritten lock as if its TTL had expired. Resolves to its commit timestamp, or to 0 if it
+   * is rolled back.
+   */
+  async abort(scope: CallScope, lock: kvrpcpb.LockInfo): Promise<Timestamp> {
+    const status = await this.getTxnStatusFromLock(scope, { ...lock, lockTtl: 0 }, 0n)
+    if (status.type === 'committed') return status.commitTs
+    if (status.type === 'rolled-back') return 0n
+    throw new ProtocolViolationError(`the primary lock of transaction ${lock.lockVersion} never expires`)
+  }
+
   /** Commits or rolls back the locked keys, depending on the status of their transactions. */
   resolveFinished(scope: CallScope, finished: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
     return this.#remover.resolveFinished(scope, finished)

@@ -34,7 +34,7 @@ export interface ResolveLocksResult {
   readonly oldestAliveStartTs: Timestamp | undefined
 }
 
-const resolveLocksKind = { name: 'txn_resolve_locks', isWrite: false }
+export const resolveLocksKind = { name: 'txn_resolve_locks', isWrite: false }
 
 /**
  * Scans the regions of a range and resolves the locks of finished or expired transactions that started at or before

@@ -8,6 +8,7 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { withDefaults } from '@stratakv/core/internal'
+import type { LockInfo } from '@stratakv/proto/kvrpcpb'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import { CallRunner } from '../call-runner.ts'
 import type { CallScopeFactory } from '../call-scope.ts'
@@ -28,7 +29,12 @@ import { defaultLockResolverOptions, LockResolver, type LockResolverOptions } fr
 import { ConflictHistory, LockingRetry } from './locking-retry.ts'
 import { PessimisticTransaction } from './pessimistic-transaction.ts'
 import { SafePointCache } from './safe-point-cache.ts'
-import { type ResolveLocksOptions, type ResolveLocksResult, ScanAndResolveLocks } from './scan-and-resolve-locks.ts'
+import {
+  type ResolveLocksOptions,
+  type ResolveLocksResult,
+  resolveLocksKind,
+  ScanAndResolveLocks,
+} from './scan-and-resolve-locks.ts'
 import { Snapshot } from './snapshot.ts'
 import { type SnapshotOptions, SnapshotReads } from './snapshot-reads.ts'
 import { Transaction } from './transaction.ts'
@@ -267,6 +273,11 @@ export class TxnClient {
     options: ResolveLocksOptions = {},
   ): Promise<ResolveLocksResult> {
     return new ScanAndResolveLocks(this.#env, safePoint, options).run(toByteRange(this.#env.bytes.callSlab, range))
+  }
+
+  /** See `TikvClient.abortTxn`. @throws ProtocolViolationError, KeyRejectedError, and the errors of any call */
+  abortTxn(lock: LockInfo, { signal }: TxnCallOptions): Promise<Timestamp> {
+    return this.#env.call(resolveLocksKind, signal, (scope) => this.#env.lockResolver.abort(scope, lock))
   }
 
   /**

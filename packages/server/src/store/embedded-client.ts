@@ -1,4 +1,11 @@
-import { type ClientKeyspace, type ClientOptions, createClient, type TikvClient } from '@stratakv/client'
+import {
+  type ClientKeyspace,
+  type ClientOptions,
+  createClient,
+  KeyRejectedError,
+  ProtocolViolationError,
+  type TikvClient,
+} from '@stratakv/client'
 import { findKeyspace, originOf, withOrigin } from '@stratakv/client/internal'
 import {
   type ApiVersion,
@@ -9,9 +16,12 @@ import {
   type Random,
   type Rpc,
   type Telemetry,
+  type Timestamp,
 } from '@stratakv/core'
-import { assert, checkArgument, inBackground, is } from '@stratakv/core/internal'
+import { assert, checkArgument, errorMessage, inBackground, is } from '@stratakv/core/internal'
 import { InProcessServers, inProcessRpc } from '@stratakv/memory'
+import { retryLaterError } from '@stratakv/storage'
+import type { AbortTxn } from '@stratakv/tikv-service'
 import { CompositionError } from '../config/composition-error.ts'
 import { ConfigError } from '../config/config-error.ts'
 import type { Store } from '../contracts/store.ts'
@@ -91,6 +101,19 @@ export class EmbeddedClient {
     const client = id === defaultKeyspace.id ? this.get() : (this.#clients.get(id) ?? (await this.keyspace(name)))
     if (client === this.#clients.get(id)) return client
     throw new InvalidArgumentError('keyspace_name', `is not the name of keyspace ${id}`)
+  }
+
+  /** See `AbortTxn`. It reaches the keys of all keyspaces. */
+  async abortTxn(...[lock, signal]: Parameters<AbortTxn>): Promise<Timestamp> {
+    try {
+      return await this.#getClient(undefined).abortTxn(lock, { signal })
+    } catch (error) {
+      if (error instanceof KeyRejectedError || error instanceof ProtocolViolationError) throw error
+      throw retryLaterError(
+        0,
+        `cannot roll back the primary of transaction ${lock.lockVersion}: ${errorMessage(error)}`,
+      )
+    }
   }
 
   /** Creates a client that the caller closes. */

@@ -1,10 +1,12 @@
-import type { Timestamp } from '@stratakv/core'
+import { type Timestamp, wait } from '@stratakv/core'
 import {
   cleanupKey,
   commitKey,
   encodeKeys,
   InvalidTxnRequestError,
   InvalidTxnTsoError,
+  type LockInfo,
+  lockInfo,
   MvccTxn,
   maxTimestampOf,
   TxnLockNotFoundError,
@@ -60,6 +62,8 @@ export interface ResolveLockRequest {
   readonly context: RequestContext
   /** The transactions by start timestamp. The value is the commit timestamp, or 0 to roll the transaction back. */
   readonly txns: ReadonlyMap<Timestamp, Timestamp>
+  /** Called for each lock that is about to be rolled back, while its key is latched. If false, the lock stays. */
+  readonly mayRollBack?: ((lock: LockInfo) => boolean) | undefined
 }
 
 /**
@@ -67,7 +71,7 @@ export interface ResolveLockRequest {
  * commit and rollback; locks that were resolved in earlier rounds stay resolved.
  */
 export function resolveLockCommand(request: ResolveLockRequest): WriteCommand<void> {
-  const { context, txns } = request
+  const { context, txns, mayRollBack } = request
   const commitTsOf = (startTs: Timestamp) => txns.get(startTs)!
   return scanAndResolveLocksCommand({
     name: 'resolve_lock',
@@ -83,6 +87,11 @@ export function resolveLockCommand(request: ResolveLockRequest): WriteCommand<vo
     *resolve(reader, txn, { key, kind, startTs }) {
       const commitTs = commitTsOf(startTs)
       if (commitTs === 0n) {
+        if (mayRollBack !== undefined) {
+          // A pessimistic lock may have been prewritten since the scan.
+          const lock = yield* wait(reader.loadLock(key))
+          if (lock?.startTs === startTs && !mayRollBack(lockInfo(key, lock))) return
+        }
         yield* cleanupKey(reader, txn, key, 0n, 'collapsible')
         return
       }
