@@ -80,7 +80,7 @@ export interface PdRegion {
   readonly start_key: string
   readonly end_key: string
   readonly peers: readonly { readonly role_name: string; readonly store_id: number }[]
-  readonly pending_peers?: readonly unknown[]
+  readonly pending_peers?: readonly { readonly store_id: number }[]
   readonly leader: { readonly store_id: number }
 }
 

@@ -6,7 +6,7 @@ import { type Clock, type Random, randomBelow, sleep } from '@stratakv/core'
 import type { MachineCluster } from '../machine-cluster.ts'
 import { pick } from '../pick.ts'
 import { poll } from '../poll.ts'
-import { type PdRegion, voterCount } from '../strata-cluster.ts'
+import type { PdRegion } from '../strata-cluster.ts'
 import type { ChaosNode } from './chaos-node.ts'
 import { isStackTrace, runCommand } from './command.ts'
 import { type Epoch, maxRecoveryMs } from './epoch.ts'
@@ -77,14 +77,15 @@ export class Operator {
   }
 
   /**
-   * Waits until PD has one voter on each machine, and until every region has been seen with exactly that too. Two
-   * machines can serve all requests, so no other check would detect a third that never catches up.
+   * Waits until PD has one voter on each machine, and every region a leader and a voter that has caught up on each.
+   * Two machines can serve all requests, so no other check would detect a third that never catches up.
    *
-   * The regions need not be in that state at the same time, because PD and the nemesis keep moving replicas.
+   * Each region must also have been seen without a further replica. That need not be at the same time for all regions,
+   * because PD and the nemesis keep moving replicas.
    */
   waitForReplication(): Promise<void> {
     const { cluster, nodes, clock } = this.#deps
-    const replicatedIds = new Set<number>()
+    const settledIds = new Set<number>()
     return poll(clock, 2 * maxRecoveryMs, 'the replicas did not catch up', async () => {
       const { members } = (await cluster.request('members')) as { members: { is_learner?: boolean }[] }
       assert(members.length === nodes.length && !members.some(({ is_learner }) => is_learner), JSON.stringify(members))
@@ -93,8 +94,9 @@ export class Operator {
       const regions = await cluster.regions()
       assert(regions.length > 0, 'PD has no regions')
       const storeIdsByMachine = await Promise.all(cluster.machines.map((machine) => cluster.storeIdsOf(machine)))
-      for (const region of regions) if (isReplicated(region, storeIdsByMachine)) replicatedIds.add(region.id)
-      const lagging = regions.find(({ id }) => !replicatedIds.has(id))
+      const replicated = regions.filter((region) => isReplicated(region, storeIdsByMachine))
+      for (const { id, peers } of replicated) if (peers.length === nodes.length) settledIds.add(id)
+      const lagging = regions.find((region) => !replicated.includes(region) || !settledIds.has(region.id))
       assert(lagging === undefined, JSON.stringify(lagging))
     })
   }
@@ -208,12 +210,15 @@ export class Operator {
   }
 }
 
-/** Whether the region has a leader, one voter that has caught up on each machine, and no other replica there. */
+/** Whether the region has a leader, and a voter that has caught up on each machine. */
 function isReplicated(region: PdRegion, storeIdsByMachine: readonly (readonly number[])[]): boolean {
+  const pendingIds = (region.pending_peers ?? []).map(({ store_id }) => store_id)
+  const voters = region.peers.filter(
+    ({ role_name, store_id }) => role_name === 'Voter' && !pendingIds.includes(store_id),
+  )
   return (
     Boolean(region.leader?.store_id) &&
-    voterCount(region) === storeIdsByMachine.length &&
-    storeIdsByMachine.every((ids) => region.peers.filter(({ store_id }) => ids.includes(store_id)).length === 1)
+    storeIdsByMachine.every((storeIds) => voters.some(({ store_id }) => storeIds.includes(store_id)))
   )
 }
 

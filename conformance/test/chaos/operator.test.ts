@@ -47,3 +47,12 @@ it('a region that keeps its learner fails the wait, and is named instead of one 
   expect(outcome).toContain('the replicas did not catch up')
   expect(outcome).toContain('{"id":2,')
 })
+
+it('a region whose voter falls behind during the wait fails it', async () => {
+  const outcome = await waitForReplication((pollNumber) => [
+    { ...regionWith(1, { hasLearner: false }), pending_peers: pollNumber > 0 ? [{ store_id: 5 }] : [] },
+    regionWith(2, { hasLearner: pollNumber === 0 }),
+  ])
+
+  expect(outcome).toContain('{"id":1,')
+})

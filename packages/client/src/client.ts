@@ -230,8 +230,8 @@ export interface TikvClient extends AsyncDisposable {
     range?: KeyRangeInput,
     options?: ResolveLocksOptions,
   ): Promise<ResolveLocksResult>
-  /** For stores: see `AbortTxn` of `@stratakv/tikv-service`. @internal */
-  abortTxn(lock: LockInfo, options: TxnCallOptions): Promise<Timestamp>
+  /** For stores: see `DecideTxn` of `@stratakv/tikv-service`. @internal */
+  decideTxn(lock: LockInfo, options: TxnCallOptions): Promise<Timestamp>
   /**
    * Lets the stores delete the versions that were overwritten more than `keepSeconds` ago, **in all keyspaces**. TiKV without
    * TiDB keeps them forever otherwise, so call this about every ten minutes there. StrataKV does the same by itself.
@@ -403,7 +403,7 @@ function assembleClient(deps: ClientDeps, options: ClientOptions): TikvClient {
       checkArgument('options', options, validResolveLocksOptions)
       return await txn.resolveLocksBefore(safePoint, range, { ...options })
     },
-    abortTxn: (lock, options) => txn.abortTxn(lock, options),
+    decideTxn: (lock, options) => txn.decideTxn(lock, options),
     async gc(gcOptions) {
       checkArgument('options', gcOptions, validGcOptions)
       if (isClosed) throw new ClosedError('client')

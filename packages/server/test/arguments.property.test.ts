@@ -260,6 +260,7 @@ const subjects: Record<string, Subject> = {
 /** `protected` and `@internal` exist only at compile time. */
 const notPublic: unknown[] = [
   'constructor',
+  'decideTxn',
   'commitBuffer',
   'releaseLocks',
   'abort',

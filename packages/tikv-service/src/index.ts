@@ -10,7 +10,7 @@ export type { ReadIndex } from './read-index.ts'
 export { readContext, requestContext } from './request-context.ts'
 export { RequestError } from './request-error.ts'
 export { RequestForwarder, type RequestForwarderDeps } from './request-forwarder.ts'
-export type { AbortTxn } from './resolve-region-locks.ts'
+export type { DecideTxn } from './resolve-region-locks.ts'
 export { type SlowCommand, SlowCommandLog } from './slow-command-log.ts'
 export type { SplitRegion } from './split-region.ts'
 export {

@@ -1,74 +1,88 @@
 import type { Clock, Timestamp } from '@stratakv/core'
-import { CommittedError, type LockInfo } from '@stratakv/mvcc'
+import { toHex } from '@stratakv/core/internal'
+import { CommittedError, type LockInfo, TxnLockNotFoundError } from '@stratakv/mvcc'
 import type * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { type ResolveLockRequest, resolveLockCommand, type Storage } from '@stratakv/storage'
 import { lockInfoToMessage } from './key-error-message.ts'
 
 /**
- * Rolls the transaction of a prewritten lock back at its primary key, in whichever region that is, and whatever its TTL.
- * Resolves to 0, or to the commit timestamp if the transaction has already committed.
+ * Decides the transaction of a prewritten lock at its primary key, in whichever region that is, as if its TTL had expired.
+ * Resolves to its commit timestamp, or to 0 if it is rolled back.
  *
  * @throws a RegionError if the primary is unavailable or `signal` aborts
  */
-export type AbortTxn = (lock: kvrpcpb.LockInfo, signal: AbortSignal) => Promise<Timestamp>
+export type DecideTxn = (lock: kvrpcpb.LockInfo, signal: AbortSignal) => Promise<Timestamp>
 
-export interface RollbackGuard {
+export interface ResolveGuard {
   readonly clock: Clock
-  readonly abortTxn: AbortTxn
+  readonly decideTxn: DecideTxn
 }
 
 /**
- * Implements KvResolveLock without keys. Unlike TiKV, it rolls back the prewritten lock of a pessimistic or async commit
- * transaction only after `abortTxn` has rolled back its primary.
+ * Implements KvResolveLock without keys. Unlike TiKV, it resolves the locks that {@link isGuarded} selects only after
+ * `decideTxn` has confirmed the requested outcome.
  *
- * client-rust 0.4.0 sends such a rollback for transactions that can still commit, or already have: it takes the removal
- * of an expired pessimistic lock for a final status (client-rust#561), and misjudges async commits in `cleanup_locks`.
- * The transaction, which may be any client's, would then commit without these keys.
- *
- * @throws CommittedError, and the errors of `abortTxn` and of the command. Other locks may have been resolved by then.
+ * @throws CommittedError or TxnLockNotFoundError if a transaction has another outcome, and the errors of `decideTxn` and
+ * of the command. Other locks may have been resolved by then.
  */
 export async function resolveRegionLocks(
   storage: Storage,
-  guard: RollbackGuard | undefined,
+  guard: ResolveGuard | undefined,
   request: ResolveLockRequest,
   callSignal: AbortSignal | undefined,
 ): Promise<void> {
-  const { context } = request
+  const { context, txns } = request
   if (guard === undefined) return storage.execute(resolveLockCommand(request), context)
 
-  const aborted = new Set<Timestamp>()
-  const skipped = new Map<Timestamp, LockInfo>()
-  const mayRollBack = (lock: LockInfo) => {
-    const isGuarded = lock.kind !== 'pessimistic' && (lock.forUpdateTs !== 0n || lock.useAsyncCommit)
-    if (!isGuarded || aborted.has(lock.startTs)) return true
-    skipped.set(lock.startTs, lock)
+  const confirmedIds = new Set<string>()
+  const skipped = new Map<string, LockInfo>()
+  const mayResolve = (lock: LockInfo) => {
+    if (!isGuarded(lock, txns.get(lock.startTs)!)) return true
+    const id = `${lock.startTs}/${toHex(lock.primary)}`
+    if (confirmedIds.has(id)) return true
+    skipped.set(id, lock)
     return false
   }
 
   for (;;) {
-    await storage.execute(resolveLockCommand({ ...request, mayRollBack }), context)
+    await storage.execute(resolveLockCommand({ ...request, mayResolve }), context)
     if (skipped.size === 0) return
-    await abortAll(guard, skipped.values(), context.maxExecutionDurationMs, callSignal)
-    for (const startTs of skipped.keys()) aborted.add(startTs)
+    await confirmOutcomes(guard, request, skipped.values(), callSignal)
+    for (const id of skipped.keys()) confirmedIds.add(id)
     skipped.clear()
   }
 }
 
-async function abortAll(
-  { clock, abortTxn }: RollbackGuard,
+/**
+ * True where client-rust 0.4.0 can request a wrong outcome, which would commit only part of a transaction of any client.
+ * It takes the removal of an expired pessimistic lock for a rollback, although the owner can still commit
+ * (client-rust#561). Its `cleanup_locks` ignores an async commit's primary and its missing secondaries.
+ */
+function isGuarded(lock: LockInfo, commitTs: Timestamp): boolean {
+  if (lock.kind === 'pessimistic') return false
+  return lock.useAsyncCommit || (lock.forUpdateTs !== 0n && commitTs === 0n)
+}
+
+async function confirmOutcomes(
+  { clock, decideTxn }: ResolveGuard,
+  { context: { maxExecutionDurationMs }, txns }: ResolveLockRequest,
   locks: Iterable<LockInfo>,
-  limitMs: number | undefined,
   callSignal: AbortSignal | undefined,
 ): Promise<void> {
   const abort = new AbortController()
   const onAbort = () => abort.abort()
-  const timer = limitMs ? clock.after(limitMs, onAbort) : undefined
+  const timer = maxExecutionDurationMs ? clock.after(maxExecutionDurationMs, onAbort) : undefined
   if (callSignal?.aborted) onAbort()
   callSignal?.addEventListener('abort', onAbort)
   try {
     for (const lock of locks) {
-      const commitTs = await abortTxn(lockInfoToMessage(lock), abort.signal)
-      if (commitTs !== 0n) throw new CommittedError(lock.startTs, commitTs, lock.key)
+      const { startTs, key } = lock
+      const requestedTs = txns.get(startTs)!
+      const commitTs = await decideTxn(lockInfoToMessage(lock), abort.signal)
+      if (commitTs === requestedTs) continue
+      throw commitTs === 0n
+        ? new TxnLockNotFoundError(startTs, requestedTs, key)
+        : new CommittedError(startTs, commitTs, key)
     }
   } finally {
     timer?.cancel()

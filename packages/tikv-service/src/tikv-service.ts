@@ -32,7 +32,7 @@ import { type ReadIndex, readIndexCommand } from './read-index.ts'
 import { withRejections } from './rejections.ts'
 import { checkClusterId } from './request-context.ts'
 import type { RequestForwarder } from './request-forwarder.ts'
-import type { AbortTxn } from './resolve-region-locks.ts'
+import type { DecideTxn } from './resolve-region-locks.ts'
 import type { SlowCommandLog } from './slow-command-log.ts'
 import { type SplitRegion, splitRegionCommand } from './split-region.ts'
 import { createTxnCommands } from './txn-commands.ts'
@@ -47,8 +47,8 @@ export interface TikvServiceDeps {
   /** Splits a region that this store leads. */
   readonly splitRegion: SplitRegion
   readonly readIndex: ReadIndex
-  /** Protects transactions from mistaken rollbacks of a whole region. If omitted, those are trusted, as in TiKV. */
-  readonly abortTxn?: AbortTxn | undefined
+  /** Protects transactions from a mistaken KvResolveLock without keys. If omitted, that is trusted, as in TiKV. */
+  readonly decideTxn?: DecideTxn | undefined
   /** The commands that modules implement. */
   readonly optionalCommands?: OptionalCommands
   /** Wraps the handler of a command. The result may throw a `RegionError` or a rejection: see {@link withRejections}. */
@@ -77,7 +77,7 @@ export interface TikvServiceOptions {
  * methods hold no resources, so there is nothing to close.
  */
 export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions): readonly MethodBinding[] {
-  const { clock, telemetry, logger, storage, clusterId, splitRegion, readIndex, abortTxn } = deps
+  const { clock, telemetry, logger, storage, clusterId, splitRegion, readIndex, decideTxn } = deps
   const metrics = new GrpcMetrics(deps)
   /** Returns the handlers of a command for unary calls and for BatchCommands. */
   const createHandlers = (name: CommandName, command: AnyCommand) => {
@@ -123,7 +123,7 @@ export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions):
       ? reportLimit(error)
       : logger.error('request failed: internal error', { error: String(error) })
   const raw = createRawCommands(storage.raw, reportError)
-  const txn = createTxnCommands(storage, reportError, abortTxn && { clock, abortTxn })
+  const txn = createTxnCommands(storage, reportError, decideTxn && { clock, decideTxn })
   const commands = {
     ...txn,
     ...raw,

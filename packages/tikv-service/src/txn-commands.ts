@@ -21,7 +21,7 @@ import { keyErrorToMessage, lockInfoToMessage } from './key-error-message.ts'
 import { mvccInfoToMessage } from './mvcc-info-message.ts'
 import { regionErrorText } from './region-error-message.ts'
 import { checkContext, readContext, requestContext } from './request-context.ts'
-import { type RollbackGuard, resolveRegionLocks } from './resolve-region-locks.ts'
+import { type ResolveGuard, resolveRegionLocks } from './resolve-region-locks.ts'
 import {
   isForceLock,
   parseTxnStatuses,
@@ -127,7 +127,7 @@ function pairToMessage(pair: KvPair): kvrpcpb.KvPair {
 /**
  * Creates the handlers of the transactional commands of tikvpb.Tikv. Each maps a request message to a response message.
  */
-export function createTxnCommands(storage: Storage, reportError: ErrorReporter, rollbackGuard?: RollbackGuard) {
+export function createTxnCommands(storage: Storage, reportError: ErrorReporter, resolveGuard?: ResolveGuard) {
   const runCommand = createCommandRunner(reportError)
   return {
     kvGet: (request: kvrpcpb.GetRequest): MaybePromise<kvrpcpb.GetResponse> =>
@@ -268,7 +268,7 @@ export function createTxnCommands(storage: Storage, reportError: ErrorReporter, 
         const { keys, startVersion: startTs, commitVersion: commitTs } = request
         if (keys.length > 0)
           await storage.execute(resolveLockLiteCommand({ context, keys, startTs, commitTs }), context)
-        else await resolveRegionLocks(storage, rollbackGuard, { context, txns }, call?.signal)
+        else await resolveRegionLocks(storage, resolveGuard, { context, txns }, call?.signal)
         return kvrpcpb.ResolveLockResponse.create()
       }),
 

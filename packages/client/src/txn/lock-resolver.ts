@@ -183,7 +183,7 @@ export class LockResolver {
    * Decides the transaction of a prewritten lock as if its TTL had expired. Resolves to its commit timestamp, or to 0 if it
    * is rolled back.
    */
-  async abort(scope: CallScope, lock: kvrpcpb.LockInfo): Promise<Timestamp> {
+  async decide(scope: CallScope, lock: kvrpcpb.LockInfo): Promise<Timestamp> {
     const status = await this.getTxnStatusFromLock(scope, { ...lock, lockTtl: 0 }, 0n)
     if (status.type === 'committed') return status.commitTs
     if (status.type === 'rolled-back') return 0n

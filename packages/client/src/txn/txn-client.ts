@@ -275,9 +275,9 @@ export class TxnClient {
     return new ScanAndResolveLocks(this.#env, safePoint, options).run(toByteRange(this.#env.bytes.callSlab, range))
   }
 
-  /** See `TikvClient.abortTxn`. @throws ProtocolViolationError, KeyRejectedError, and the errors of any call */
-  abortTxn(lock: LockInfo, { signal }: TxnCallOptions): Promise<Timestamp> {
-    return this.#env.call(resolveLocksKind, signal, (scope) => this.#env.lockResolver.abort(scope, lock))
+  /** See `TikvClient.decideTxn`. @throws ProtocolViolationError, KeyRejectedError, and the errors of any call */
+  decideTxn(lock: LockInfo, { signal }: TxnCallOptions): Promise<Timestamp> {
+    return this.#env.call(resolveLocksKind, signal, (scope) => this.#env.lockResolver.decide(scope, lock))
   }
 
   /**

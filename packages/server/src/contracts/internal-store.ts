@@ -3,7 +3,7 @@ import type { KeyRange } from '@stratakv/core'
 import type { PdErrorLog } from '@stratakv/grpc'
 import type { DiskSpaceGuard, RaftKv, RaftStore } from '@stratakv/raftstore'
 import type { Storage, StoreGeneration } from '@stratakv/storage'
-import type { AbortTxn, SlowCommandLog } from '@stratakv/tikv-service'
+import type { DecideTxn, SlowCommandLog } from '@stratakv/tikv-service'
 import type { LockManager } from '@stratakv/tikv-service/lock-manager'
 import type { EmbeddedClientApi, Store } from './store.ts'
 
@@ -38,7 +38,7 @@ export interface InternalStore extends Store {
   readonly embedded: EmbeddedState | undefined
   /** See `ModuleContext.disableExtensions`. */
   readonly hasExtensions: boolean
-  readonly abortTxn: AbortTxn
+  readonly decideTxn: DecideTxn
   /** True if a change feed is subscribed to any key in `range`. */
   isWatched(range: KeyRange): boolean
   /** Like `keyspace`, but asks PD only the first time. @throws also InvalidArgumentError if the name has another ID */

@@ -221,7 +221,7 @@ export interface ModuleContext<Keys extends ConfigKeys = ConfigKeys> extends Nod
   /**
    * Turns off what the store does by itself and TiKV leaves to its clients, in `setup`: built-in GC, the check of the safe
    * point, the resolution of abandoned and expired locks, a read's wait for commits in flight, the check of a region-wide
-   * rollback at the primary, and the protection of history from range deletions.
+   * KvResolveLock at the primary, and the protection of history from range deletions.
    * @internal
    */
   disableExtensions(): void

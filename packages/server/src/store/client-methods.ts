@@ -20,7 +20,7 @@ export function clientMethods(runtime: NodeRuntime, store: InternalStore, { isIn
     storage: store.storage,
     slowCommands: store.slowCommands,
     forwarder,
-    abortTxn: store.hasExtensions ? store.abortTxn : undefined,
+    decideTxn: store.hasExtensions ? store.decideTxn : undefined,
     optionalCommands: {
       ...commands,
       ...(customCommands.size > 0 && {

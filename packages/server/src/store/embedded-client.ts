@@ -21,7 +21,7 @@ import {
 import { assert, checkArgument, errorMessage, inBackground, is } from '@stratakv/core/internal'
 import { InProcessServers, inProcessRpc } from '@stratakv/memory'
 import { retryLaterError } from '@stratakv/storage'
-import type { AbortTxn } from '@stratakv/tikv-service'
+import type { DecideTxn } from '@stratakv/tikv-service'
 import { CompositionError } from '../config/composition-error.ts'
 import { ConfigError } from '../config/config-error.ts'
 import type { Store } from '../contracts/store.ts'
@@ -103,16 +103,13 @@ export class EmbeddedClient {
     throw new InvalidArgumentError('keyspace_name', `is not the name of keyspace ${id}`)
   }
 
-  /** See `AbortTxn`. It reaches the keys of all keyspaces. */
-  async abortTxn(...[lock, signal]: Parameters<AbortTxn>): Promise<Timestamp> {
+  /** See `DecideTxn`. It reaches the keys of all keyspaces. */
+  async decideTxn(...[lock, signal]: Parameters<DecideTxn>): Promise<Timestamp> {
     try {
-      return await this.#getClient(undefined).abortTxn(lock, { signal })
+      return await this.#getClient(undefined).decideTxn(lock, { signal })
     } catch (error) {
       if (error instanceof KeyRejectedError || error instanceof ProtocolViolationError) throw error
-      throw retryLaterError(
-        0,
-        `cannot roll back the primary of transaction ${lock.lockVersion}: ${errorMessage(error)}`,
-      )
+      throw retryLaterError(0, `cannot check the primary of transaction ${lock.lockVersion}: ${errorMessage(error)}`)
     }
   }
 

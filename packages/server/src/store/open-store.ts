@@ -170,7 +170,7 @@ function createStore(runtime: NodeRuntime, deps: StoreDeps, layers: Layers): Int
     },
     keyspace: (name) => client.keyspace(name),
     keyspaceById: (keyspace) => client.keyspaceById(keyspace),
-    abortTxn: (lock, signal) => client.abortTxn(lock, signal),
+    decideTxn: (lock, signal) => client.decideTxn(lock, signal),
     embedded: deps.embedded,
     hasExtensions: runtime.modules.hasExtensions,
     decodeWrite(write) {

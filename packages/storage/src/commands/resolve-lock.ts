@@ -62,8 +62,8 @@ export interface ResolveLockRequest {
   readonly context: RequestContext
   /** The transactions by start timestamp. The value is the commit timestamp, or 0 to roll the transaction back. */
   readonly txns: ReadonlyMap<Timestamp, Timestamp>
-  /** Called for each lock that is about to be rolled back, while its key is latched. If false, the lock stays. */
-  readonly mayRollBack?: ((lock: LockInfo) => boolean) | undefined
+  /** Called for each lock that is about to be resolved, while its key is latched. If false, the lock stays. */
+  readonly mayResolve?: ((lock: LockInfo) => boolean) | undefined
 }
 
 /**
@@ -71,7 +71,7 @@ export interface ResolveLockRequest {
  * commit and rollback; locks that were resolved in earlier rounds stay resolved.
  */
 export function resolveLockCommand(request: ResolveLockRequest): WriteCommand<void> {
-  const { context, txns, mayRollBack } = request
+  const { context, txns, mayResolve } = request
   const commitTsOf = (startTs: Timestamp) => txns.get(startTs)!
   return scanAndResolveLocksCommand({
     name: 'resolve_lock',
@@ -85,13 +85,14 @@ export function resolveLockCommand(request: ResolveLockRequest): WriteCommand<vo
     accepts: ({ startTs }) => txns.has(startTs),
     commitTsOf,
     *resolve(reader, txn, { key, kind, startTs }) {
+      if (mayResolve !== undefined) {
+        // A pessimistic lock may have been prewritten since the scan.
+        const lock = yield* wait(reader.loadLock(key))
+        if (lock?.startTs === startTs && !mayResolve(lockInfo(key, lock))) return
+      }
+
       const commitTs = commitTsOf(startTs)
       if (commitTs === 0n) {
-        if (mayRollBack !== undefined) {
-          // A pessimistic lock may have been prewritten since the scan.
-          const lock = yield* wait(reader.loadLock(key))
-          if (lock?.startTs === startTs && !mayRollBack(lockInfo(key, lock))) return
-        }
         yield* cleanupKey(reader, txn, key, 0n, 'collapsible')
         return
       }

@@ -6,13 +6,15 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { tikvMethods } from './support/rpc-client.ts'
 import { bytes, serveTestNode } from './support/test-node.ts'
 
-// client-rust 0.4.0 rolls back all locks of a transaction in a region although the transaction can still commit. These
-// tests send its requests, in the order that lost a write.
+// client-rust 0.4.0 can ask a store to resolve all locks of a transaction in a region with the wrong outcome. These tests
+// send its requests, in the orders that committed only part of a transaction.
 
 const { Op, APIVersion, PrewriteRequest_PessimisticAction } = kvrpcpb
 /** Long enough that the store does not resolve a lock by itself. */
 const lockTtl = 3_600_000
 const success = { error: undefined, regionError: undefined }
+
+type Mode = 'pessimistic' | 'optimistic' | 'async'
 
 /** A store with the keys `primary` and `secondary` in two regions, and functions that each send it one request. */
 async function openStore(apiVersion: 1 | 2) {
@@ -62,11 +64,12 @@ async function openStore(apiVersion: 1 | 2) {
         regionError: undefined,
       })
     },
-    async prewrite(name: string, startVersion: Timestamp, mode: 'pessimistic' | 'optimistic' | 'async') {
+    /** @returns the lock's `min_commit_ts` */
+    async prewrite(name: string, startVersion: Timestamp, mode: Mode, primary = 'primary') {
       const request = kvrpcpb.PrewriteRequest.create({
         context: contextOf(name),
         mutations: [kvrpcpb.Mutation.create({ op: Op.Put, key: keyOf(name), value: bytes('new') })],
-        primaryLock: keyOf('primary'),
+        primaryLock: keyOf(primary),
         startVersion,
         lockTtl,
         ...(mode === 'pessimistic' && {
@@ -77,6 +80,7 @@ async function openStore(apiVersion: 1 | 2) {
       })
       const response = await store.call(tikvMethods.kvPrewrite, request)
       expect(response).toMatchObject({ errors: [], regionError: undefined })
+      return response.minCommitTs
     },
     async commit(name: string, startVersion: Timestamp) {
       const fields = { context: contextOf(name), keys: [keyOf(name)], startVersion, commitVersion: await timestamp() }
@@ -102,6 +106,10 @@ async function openStore(apiVersion: 1 | 2) {
         ...fields,
       })
       return store.call(tikvMethods.kvResolveLock, request)
+    },
+    commitRegionOf(name: string, txn: Timestamp, status: Timestamp) {
+      const fields = { context: contextOf(name), txnInfos: [kvrpcpb.TxnInfo.create({ txn, status })] }
+      return store.call(tikvMethods.kvResolveLock, kvrpcpb.ResolveLockRequest.create(fields))
     },
     async stateOf(name: string) {
       const { info } = await store.call(tikvMethods.mvccGetByKey, { context: contextOf(name), key: keyOf(name) })
@@ -158,6 +166,19 @@ describe.each([1, 2] as const)('with API V%i, a rollback of a whole region', (ap
     expect(await store.stateOf('secondary')).not.toBe('rolled back')
   })
 
+  it('checks each primary if two transactions have the same start timestamp', async () => {
+    const store = await openStore(apiVersion)
+    const startTs = await store.timestamp()
+    for (const key of ['primary', 'secondary']) await store.prewrite(key, startTs, 'pessimistic')
+    await store.commit('primary', startTs)
+    await store.prewrite('unrelated', startTs, 'pessimistic', 'unrelated')
+
+    const { error } = await store.rollBackRegionOf('secondary', startTs)
+
+    expect(error?.abort).toContain('Committed')
+    expect(await store.stateOf('secondary')).not.toBe('rolled back')
+  })
+
   it('commits an async commit transaction instead, if all its keys are prewritten', async () => {
     const store = await openStore(apiVersion)
     const startTs = await store.timestamp()
@@ -186,7 +207,7 @@ describe.each([1, 2] as const)('with API V%i, a rollback of a whole region', (ap
 
     const { regionError } = await store.rollBackRegionOf('secondary', startTs, { maxExecutionDurationMs: 1000 })
 
-    expect(regionError?.readIndexNotReady?.reason).toMatch(/^cannot roll back the primary.*abort/)
+    expect(regionError?.readIndexNotReady?.reason).toMatch(/^cannot check the primary.*abort/)
     expect(await store.stateOf('secondary')).toBe('locked')
   })
 
@@ -200,6 +221,50 @@ describe.each([1, 2] as const)('with API V%i, a rollback of a whole region', (ap
     for (const startTs of [pessimisticTs, optimisticTs]) await store.rollBackRegionOf('secondary', startTs)
 
     expect(await store.stateOf('stale')).toBe('rolled back')
+    expect(await store.stateOf('secondary')).toBe('rolled back')
+  })
+})
+
+describe.each([1, 2] as const)('with API V%i, a commit of the async commit locks in a whole region', (apiVersion) => {
+  /** Prewrites both keys, so that the primary has the higher `min_commit_ts`, which is the commit timestamp. */
+  async function prewritePrimaryLast() {
+    const store = await openStore(apiVersion)
+    const startTs = await store.timestamp()
+    const secondaryTs = await store.prewrite('secondary', startTs, 'async')
+    // The status check of another transaction counts as a read at that one's start timestamp.
+    await store.expirePessimisticLock('other', await store.timestamp())
+    const primaryTs = await store.prewrite('primary', startTs, 'async')
+    expect(primaryTs).toBeGreaterThan(secondaryTs)
+    return { store, startTs, primaryTs, secondaryTs }
+  }
+
+  it('succeeds at the highest min_commit_ts', async () => {
+    const { store, startTs, primaryTs } = await prewritePrimaryLast()
+
+    expect(await store.commitRegionOf('secondary', startTs, primaryTs)).toMatchObject(success)
+
+    expect(await store.stateOf('secondary')).toBe('committed')
+  })
+
+  it('is rejected at a lower timestamp, and all keys are committed at the right one', async () => {
+    const { store, startTs, primaryTs, secondaryTs } = await prewritePrimaryLast()
+
+    const { error } = await store.commitRegionOf('secondary', startTs, secondaryTs)
+
+    expect(error?.abort).toContain(`commit_ts: TimeStamp(${primaryTs})`)
+    expect(await store.stateOf('primary')).toBe('committed')
+    expect(await store.stateOf('secondary')).toBe('committed')
+  })
+
+  it('is rejected if a prewrite is missing, and all keys are rolled back', async () => {
+    const store = await openStore(apiVersion)
+    const startTs = await store.timestamp()
+    const minCommitTs = await store.prewrite('primary', startTs, 'async')
+
+    const { error } = await store.commitRegionOf('primary', startTs, minCommitTs)
+
+    expect(error?.retryable).toContain('TxnLockNotFound')
+    expect(await store.stateOf('primary')).toBe('rolled back')
     expect(await store.stateOf('secondary')).toBe('rolled back')
   })
 })
