@@ -90,14 +90,20 @@ export class Epoch {
   async waitForRecovery(progress: Progress = 'each-mode-and-slot'): Promise<void> {
     const { clock, log } = this.#deps
     const [since, { lastCommitTs }] = [clock.now(), this.workloads]
+    let lastFailure = 'none'
     await poll(clock, maxRecoveryMs, 'the cluster did not recover', () => {
-      this.workloads.assertWritten(since)
-      // A client that hangs can keep its locks alive, and so hold the stream back. It is the cause to report.
-      for (const workload of this.clientWorkloads) workload.assertProgress(since, progress)
-      this.workloads.assertDelivered(lastCommitTs)
+      try {
+        this.workloads.assertWritten(since)
+        // A client that hangs can keep its locks alive, and so hold the stream back. It is the cause to report.
+        for (const workload of this.clientWorkloads) workload.assertProgress(since, progress)
+        this.workloads.assertDelivered(lastCommitTs)
+      } catch (error) {
+        lastFailure = (error as Error).message
+        throw error
+      }
     })
     this.longestRecoveryMs = Math.max(this.longestRecoveryMs, clock.now() - since)
-    log(`recovered after ${Math.round(clock.now() - since)} ms`)
+    log(`recovered after ${Math.round(clock.now() - since)} ms; last failed check: ${lastFailure}`)
   }
 
   /** The data at a timestamp of this epoch, according to the change stream, which is checked against the history. */

@@ -28,10 +28,11 @@ const pacing = {
   raw: { meanIntervalMs: 400, maxInFlight: 4 },
 }
 /**
- * The limit on operations in flight starts here, and rises by one with each success. A cold JVM is so slow that its
- * locks expire, and with many transactions in flight they roll each other back without end.
+ * The limit on operations in flight starts here, rises by one with each success, and falls by one with each failure. On
+ * a cold JVM or a busy machine, many transactions in flight slow each other down until their locks expire, and then roll
+ * each other back long after the fault has ended.
  */
-const initialInFlight = 4
+const minInFlight = 4
 /** One in so many operations is followed by a burst of `burstSize` more. */
 const burstOdds = 40
 const burstSize = 16
@@ -100,14 +101,15 @@ export class ProgramWorkload implements ClientWorkload {
     const random = this.#deps.random.fork(api)
     const { meanIntervalMs, maxInFlight } = pacing[api]
     const inFlight = new Set<Promise<void>>()
-    let limit = initialInFlight
+    let limit = minInFlight
     while (!this.#isStopped) {
       const wanted = 1 + (randomBelow(random, burstOdds) === 0 ? burstSize : 0)
       for (let count = 0; count < wanted && inFlight.size < limit; count++) {
         const running = operation(random).then((result) => {
           inFlight.delete(running)
           if (result !== undefined) this.counts[result]!++
-          if (result !== 'failed' && result !== 'unknown') limit = Math.min(limit + 1, maxInFlight)
+          const hasFailed = result === 'failed' || result === 'unknown'
+          limit = hasFailed ? Math.max(limit - 1, minInFlight) : Math.min(limit + 1, maxInFlight)
         })
         inFlight.add(running)
       }

@@ -47,25 +47,31 @@ it.each([
 })
 
 it.each([
-  { successCount: 0, limit: 4 },
-  { successCount: 10, limit: 14 },
-  { successCount: 100, limit: 80 },
-])('after $successCount commits, a client that hangs is sent $limit transactions', async ({ successCount, limit }) => {
-  const clock = simulatedClock()
-  let txnCount = 0
-  const request = (_id: string, operation: string) =>
-    new Promise((resolve) => {
-      if (operation === 'append' && ++txnCount <= successCount) resolve({ outcome: 'ok', results: ['1', '2'] })
-    })
-  const client = { waitUntilReady: async () => {}, request } as unknown as ProgramClient
-  const random = seededRandom(1)
-  const deps = { client, workloads: new Workloads(clock, random), clock, random }
-  await new ProgramWorkload('hanging', [{ lock: 'pessimistic', commit: '2pc' }], deps).start()
+  { successCount: 0, failureCount: 0, limit: 4 },
+  { successCount: 10, failureCount: 0, limit: 14 },
+  { successCount: 100, failureCount: 0, limit: 80 },
+  { successCount: 100, failureCount: 30, limit: 50 },
+  { successCount: 100, failureCount: 100, limit: 4 },
+])(
+  'after $successCount commits and $failureCount failures, a client that hangs is sent $limit transactions',
+  async ({ successCount, failureCount, limit }) => {
+    const clock = simulatedClock()
+    let txnCount = 0
+    const request = (_id: string, operation: string) =>
+      new Promise((resolve) => {
+        if (operation !== 'append' || ++txnCount > successCount + failureCount) return
+        resolve({ outcome: txnCount <= successCount ? 'ok' : 'failed', results: ['1', '2'] })
+      })
+    const client = { waitUntilReady: async () => {}, request } as unknown as ProgramClient
+    const random = seededRandom(1)
+    const deps = { client, workloads: new Workloads(clock, random), clock, random }
+    await new ProgramWorkload('hanging', [{ lock: 'pessimistic', commit: '2pc' }], deps).start()
 
-  await clock.advance(10 * 60_000)
+    await clock.advance(10 * 60_000)
 
-  expect(txnCount - successCount).toBe(limit)
-})
+    expect(txnCount - successCount - failureCount).toBe(limit)
+  },
+)
 
 it('a client that exits fails the run', async () => {
   const { fail } = await startWorkload('process.exit(3)')
