@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { regionsAtRisk } from '@stratakv/client/internal/pd-http'
 import { PdHttpClient, PdHttpStatusError, type PdRegion } from '@stratakv/client/pd-http'
-import type { RegionHeartbeat } from '@stratakv/core'
+import { type RegionHeartbeat, sleep } from '@stratakv/core'
 import { inProcessRpc } from '@stratakv/memory'
 import { memberHttp } from '@stratakv/pd-server/service'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
@@ -265,6 +265,42 @@ describe('a drain', () => {
     await beat(1)
     await sample.clock.settle(back, 2000)
     expect(await drainer.end(target)).toBe(false)
+  })
+
+  /** A drainer whose first request for a path that starts with `prefix` takes 10 s. */
+  function drainerWithSlowRequest(prefix: string): StoreDrainer {
+    const pd = inProcessPd(sample.pd)
+    let isSlow = true
+    const get = async <T>(path: string) => {
+      if (isSlow && path.startsWith(prefix)) {
+        isSlow = false
+        await sleep(sample.clock, 10_000)
+      }
+      return pd.get<T>(path)
+    }
+    const change = pd.change.bind(pd)
+    return new StoreDrainer({ pd: { get, change }, clock: sample.clock, onProgress: (text) => progress.push(text) })
+  }
+
+  it('sees a recovery promptly after PD has been slow to respond', async () => {
+    await threeStores()
+    await heartbeat(1)
+    const back = drainerWithSlowRequest('/store/').awaitRecovered(await drainer.findStore('1'), 30_000)
+    await sample.clock.advance(10_100)
+    expect(progress).toEqual(['store 1 has not recovered: waiting for its next heartbeat'])
+
+    await beat(1)
+
+    await expect(sample.clock.settle(back, 1000)).resolves.toBeUndefined()
+  })
+
+  it('polls less often after a slow listing of regions, but times out on time', async () => {
+    await threeStores()
+    await heartbeat(1, { pendingPeers: [fullRegion.peers[0]!] })
+    const back = drainerWithSlowRequest('/regions/').awaitRecovered(await drainer.findStore('1'), 15_000)
+
+    await expect(sample.clock.settle(back, 16_000)).rejects.toThrow('1 replica still catching up')
+    expect(progress).toHaveLength(1)
   })
 
   it('leaves a manually added eviction in place', async () => {

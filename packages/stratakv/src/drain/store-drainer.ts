@@ -52,6 +52,8 @@ const waitError = (message: string) => new CommandError('STRATAKV_DRAIN_WAIT', m
 export class StoreDrainer {
   readonly #deps: StoreDrainerDeps
   readonly #drainClient: StoreDrainClient
+  /** The total time that successful listings of regions have taken. */
+  #listingMs = 0
 
   constructor(deps: StoreDrainerDeps) {
     this.#deps = deps
@@ -250,7 +252,11 @@ export class StoreDrainer {
   }
 
   async #listRegionsOnStore(id: number) {
-    return (await this.#deps.pd.get<PdRegions>(`/regions/store/${id}`)).regions ?? []
+    const { pd, clock } = this.#deps
+    const startedAt = clock.now()
+    const { regions } = await pd.get<PdRegions>(`/regions/store/${id}`)
+    this.#listingMs += clock.now() - startedAt
+    return regions ?? []
   }
 
   /**
@@ -259,19 +265,20 @@ export class StoreDrainer {
    */
   async #pollUntil(description: string, timeoutMs: number, check: () => Promise<string | undefined>): Promise<void> {
     const { clock, onProgress } = this.#deps
-    const startedAt = clock.now()
+    const deadline = clock.now() + timeoutMs
     for (;;) {
-      const checkedAt = clock.now()
+      const listingMsBefore = this.#listingMs
       const reason = await check().catch((error) => {
         if (error instanceof CommandError && error.code === 'STRATAKV_DRAIN_WAIT') throw error
         return String(error instanceof Error ? error.message : error)
       })
       if (reason === undefined) return
-      const now = clock.now()
-      if (now - startedAt >= timeoutMs) throw waitError(`${description}: ${reason}`)
+      const remainingMs = deadline - clock.now()
+      if (remainingMs <= 0) throw waitError(`${description}: ${reason}`)
       onProgress(`${description}: ${reason}`)
-      // Listing the regions of a large store is expensive, so poll less often when the check is slow.
-      await sleep(clock, Math.max(pollIntervalMs, 4 * (now - checkedAt)))
+      // Spend at most a fifth of the time on listing regions, because that is expensive for PD if a store is large.
+      const intervalMs = Math.max(pollIntervalMs, 4 * (this.#listingMs - listingMsBefore))
+      await sleep(clock, Math.min(intervalMs, remainingMs))
     }
   }
 }
