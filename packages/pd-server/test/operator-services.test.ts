@@ -279,6 +279,33 @@ describe('operators over HTTP', () => {
     await pd.close()
   })
 
+  describe.each([
+    { role: 'source', source_region_id: 3, target_region_id: 2 },
+    { role: 'target', source_region_id: 2, target_region_id: 3 },
+  ])('do not merge if the $role region', ({ source_region_id, target_region_id }) => {
+    const left = region(2, ['', 'm'], { stores: [1, 2, 3], confVer: 5, version: 2 })
+    const right = region(3, ['m', ''], { stores: [1, 2, 4], confVer: 5, version: 2 })
+    const peer = right.peers[2]!
+
+    it.each([
+      { fault: 'a pending peer', fields: { pendingPeers: [peer] }, isRemoved: false },
+      { fault: 'a down peer', fields: { downPeers: [{ peer, downSeconds: 600 }] }, isRemoved: false },
+      { fault: 'a peer on a store that is being removed', fields: {}, isRemoved: true },
+    ])('has $fault', async ({ fields, isRemoved }) => {
+      const { pd, http } = await sample()
+      pd.reportRegion(report(left))
+      pd.reportRegion(report(right, fields))
+      if (isRemoved) await http('DELETE', `/store/${peer.storeId}`)
+
+      const response = await http('POST', '/operators', { name: 'merge-region', source_region_id, target_region_id })
+
+      expect(response.status).toBe(500)
+      expect(JSON.stringify(response)).toContain('region 3 has abnormal peer')
+      expect(pd.coordinator.operators.countOf('merge')).toBe(0)
+      await pd.close()
+    })
+  })
+
   it('are rejected with a reason', async () => {
     const { pd, http } = await sample()
     pd.reportRegion(report(region(2, ['', 'c'], { version: 3, stores: [1, 2, 3], confVer: 5 })))
