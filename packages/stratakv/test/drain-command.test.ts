@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { regionsAtRisk } from '@stratakv/client/internal/pd-http'
-import { PdHttpClient, PdHttpStatusError, type PdRegion } from '@stratakv/client/pd-http'
+import { PdHttpClient, PdHttpStatusError, type PdRegion, type PdRegions } from '@stratakv/client/pd-http'
 import { type RegionHeartbeat, sleep } from '@stratakv/core'
 import { inProcessRpc } from '@stratakv/memory'
 import { memberHttp } from '@stratakv/pd-server/service'
@@ -267,17 +267,10 @@ describe('a drain', () => {
     expect(await drainer.end(target)).toBe(false)
   })
 
-  /** A drainer whose first request for a path that starts with `prefix` takes 10 s. */
-  function drainerWithSlowRequest(prefix: string): StoreDrainer {
+  /** A drainer whose responses from PD pass through `alter`. */
+  function drainerWith(alter: (path: string, response: unknown) => Promise<unknown>): StoreDrainer {
     const pd = inProcessPd(sample.pd)
-    let isSlow = true
-    const get = async <T>(path: string) => {
-      if (isSlow && path.startsWith(prefix)) {
-        isSlow = false
-        await sleep(sample.clock, 10_000)
-      }
-      return pd.get<T>(path)
-    }
+    const get = async <T>(path: string) => (await alter(path, await pd.get(path))) as T
     const change = pd.change.bind(pd)
     return new StoreDrainer({ pd: { get, change }, clock: sample.clock, onProgress: (text) => progress.push(text) })
   }
@@ -285,7 +278,11 @@ describe('a drain', () => {
   it('sees a recovery promptly after PD has been slow to respond', async () => {
     await threeStores()
     await heartbeat(1)
-    const back = drainerWithSlowRequest('/store/').awaitRecovered(await drainer.findStore('1'), 30_000)
+    const slowDrainer = drainerWith(async (path, response) => {
+      if (progress.length === 0 && path.startsWith('/regions/')) await sleep(sample.clock, 10_000)
+      return response
+    })
+    const back = slowDrainer.awaitRecovered(await drainer.findStore('1'), 30_000)
     await sample.clock.advance(10_100)
     expect(progress).toEqual(['store 1 has not recovered: waiting for its next heartbeat'])
 
@@ -294,13 +291,21 @@ describe('a drain', () => {
     await expect(sample.clock.settle(back, 1000)).resolves.toBeUndefined()
   })
 
-  it('polls less often after a slow listing of regions, but times out on time', async () => {
+  it('polls a store with 20,000 regions every 4 s, and a last time at the deadline', async () => {
     await threeStores()
     await heartbeat(1, { pendingPeers: [fullRegion.peers[0]!] })
-    const back = drainerWithSlowRequest('/regions/').awaitRecovered(await drainer.findStore('1'), 15_000)
+    const startedAt = sample.clock.now()
+    const listedAfterMs: number[] = []
+    const largeDrainer = drainerWith(async (path, response) => {
+      if (!path.startsWith('/regions/')) return response
+      listedAfterMs.push(sample.clock.now() - startedAt)
+      return { regions: Array(20_000).fill((response as PdRegions).regions![0]) }
+    })
 
-    await expect(sample.clock.settle(back, 16_000)).rejects.toThrow('1 replica still catching up')
-    expect(progress).toHaveLength(1)
+    const back = largeDrainer.awaitRecovered(await drainer.findStore('1'), 9000)
+
+    await expect(sample.clock.settle(back, 20_000)).rejects.toThrow('20000 replicas still catching up')
+    expect(listedAfterMs).toEqual([0, 4000, 8000, 9000])
   })
 
   it('leaves a manually added eviction in place', async () => {

@@ -24,6 +24,8 @@ export interface StoreDrainerDeps {
 }
 
 const pollIntervalMs = 250
+/** Large stores are polled less often, because listing their regions is expensive for PD. */
+const maxListedRegionsPerSecond = 5000
 /** Several of PD's election timeouts. */
 const maxElectionMs = 20_000
 /**
@@ -52,8 +54,8 @@ const waitError = (message: string) => new CommandError('STRATAKV_DRAIN_WAIT', m
 export class StoreDrainer {
   readonly #deps: StoreDrainerDeps
   readonly #drainClient: StoreDrainClient
-  /** The total time that successful listings of regions have taken. */
-  #listingMs = 0
+  /** The number of regions that the current check has listed. */
+  #listedRegionCount = 0
 
   constructor(deps: StoreDrainerDeps) {
     this.#deps = deps
@@ -252,11 +254,9 @@ export class StoreDrainer {
   }
 
   async #listRegionsOnStore(id: number) {
-    const { pd, clock } = this.#deps
-    const startedAt = clock.now()
-    const { regions } = await pd.get<PdRegions>(`/regions/store/${id}`)
-    this.#listingMs += clock.now() - startedAt
-    return regions ?? []
+    const regions = (await this.#deps.pd.get<PdRegions>(`/regions/store/${id}`)).regions ?? []
+    this.#listedRegionCount += regions.length
+    return regions
   }
 
   /**
@@ -267,7 +267,7 @@ export class StoreDrainer {
     const { clock, onProgress } = this.#deps
     const deadline = clock.now() + timeoutMs
     for (;;) {
-      const listingMsBefore = this.#listingMs
+      this.#listedRegionCount = 0
       const reason = await check().catch((error) => {
         if (error instanceof CommandError && error.code === 'STRATAKV_DRAIN_WAIT') throw error
         return String(error instanceof Error ? error.message : error)
@@ -276,8 +276,7 @@ export class StoreDrainer {
       const remainingMs = deadline - clock.now()
       if (remainingMs <= 0) throw waitError(`${description}: ${reason}`)
       onProgress(`${description}: ${reason}`)
-      // Spend at most a fifth of the time on listing regions, because that is expensive for PD if a store is large.
-      const intervalMs = Math.max(pollIntervalMs, 4 * (this.#listingMs - listingMsBefore))
+      const intervalMs = Math.max(pollIntervalMs, (1000 * this.#listedRegionCount) / maxListedRegionsPerSecond)
       await sleep(clock, Math.min(intervalMs, remainingMs))
     }
   }
