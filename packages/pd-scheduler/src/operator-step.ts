@@ -192,6 +192,9 @@ export function stepTargets(step: OperatorStep): readonly StoreId[] {
       return [step.to]
     case 'enter-joint':
       return step.promote.map(({ storeId }) => storeId)
+    // A merge waits for all peers, and keeps the checkers from replacing a lost one.
+    case 'merge-into':
+      return step.target.peers.map(({ storeId }) => storeId)
     default:
       return []
   }

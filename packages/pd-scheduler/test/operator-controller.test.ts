@@ -134,6 +134,15 @@ describe('operator controller', () => {
     expect(target.status).toBe('success')
   })
 
+  it('cancels a merge if a store of its regions is unavailable', () => {
+    const { operators, source, target } = merging()
+
+    operators.poll(1, (id) => id !== 3)
+
+    expect(source.failureReason).toBe('store 3 is unavailable')
+    expect(target.status).toBe('cancelled')
+  })
+
   it('cancels a merge if the target changes, or another region replaces the source', () => {
     const changed = merging()
     changed.operators.onHeartbeat(placed(changed.view, 11, ['b', ''], '1 2 3', { version: 2 }), 1)
