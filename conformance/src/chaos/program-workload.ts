@@ -33,6 +33,11 @@ const pacing = {
  * each other back long after the fault has ended.
  */
 const minInFlight = 4
+/**
+ * An operation that has taken this long counts only against the maximum. client-java retries a read from a merged region
+ * for a minute or more, and a few such reads would otherwise keep all other transactions from starting.
+ */
+const stalledAfterMs = 10_000
 /** One in so many operations is followed by a burst of `burstSize` more. */
 const burstOdds = 40
 const burstSize = 16
@@ -100,22 +105,26 @@ export class ProgramWorkload implements ClientWorkload {
     const { clock } = this.#deps
     const random = this.#deps.random.fork(api)
     const { meanIntervalMs, maxInFlight } = pacing[api]
-    const inFlight = new Set<Promise<void>>()
+    /** The start time of each operation. */
+    const inFlight = new Map<Promise<void>, number>()
     let limit = minInFlight
+    const hasRoom = () =>
+      inFlight.size < maxInFlight &&
+      [...inFlight.values()].filter((startedAt) => clock.now() - startedAt < stalledAfterMs).length < limit
     while (!this.#isStopped) {
       const wanted = 1 + (randomBelow(random, burstOdds) === 0 ? burstSize : 0)
-      for (let count = 0; count < wanted && inFlight.size < limit; count++) {
+      for (let count = 0; count < wanted && hasRoom(); count++) {
         const running = operation(random).then((result) => {
           inFlight.delete(running)
           if (result !== undefined) this.counts[result]!++
           const hasFailed = result === 'failed' || result === 'unknown'
           limit = hasFailed ? Math.max(limit - 1, minInFlight) : Math.min(limit + 1, maxInFlight)
         })
-        inFlight.add(running)
+        inFlight.set(running, clock.now())
       }
       await sleep(clock, 2 * meanIntervalMs * randomFraction(random))
     }
-    await Promise.all(inFlight)
+    await Promise.all(inFlight.keys())
   }
 
   async #runTxn(random: Random): Promise<string> {

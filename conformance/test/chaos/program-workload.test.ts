@@ -46,32 +46,42 @@ it.each([
   }, 30_000)
 })
 
+/** Runs a client whose transactions first succeed, then fail, and then hang. @returns when each that hangs was sent */
+async function runUntilHanging(successCount: number, failureCount: number): Promise<number[]> {
+  const clock = simulatedClock()
+  const sentAt: number[] = []
+  let txnCount = 0
+  const request = (_id: string, operation: string) =>
+    new Promise((resolve) => {
+      if (operation !== 'append') return
+      if (++txnCount > successCount + failureCount) sentAt.push(clock.now())
+      else resolve({ outcome: txnCount <= successCount ? 'ok' : 'failed', results: ['1', '2'] })
+    })
+  const client = { waitUntilReady: async () => {}, request } as unknown as ProgramClient
+  const random = seededRandom(1)
+  const deps = { client, workloads: new Workloads(clock, random), clock, random }
+  await new ProgramWorkload('hanging', [{ lock: 'pessimistic', commit: '2pc' }], deps).start()
+  await clock.advance(10 * 60_000)
+  return sentAt
+}
+
 it.each([
   { successCount: 0, failureCount: 0, limit: 4 },
   { successCount: 10, failureCount: 0, limit: 14 },
-  { successCount: 100, failureCount: 0, limit: 80 },
-  { successCount: 100, failureCount: 30, limit: 50 },
+  { successCount: 100, failureCount: 70, limit: 10 },
   { successCount: 100, failureCount: 100, limit: 4 },
 ])(
-  'after $successCount commits and $failureCount failures, a client that hangs is sent $limit transactions',
+  'after $successCount commits and $failureCount failures, a client that hangs is sent $limit transactions in 10 s',
   async ({ successCount, failureCount, limit }) => {
-    const clock = simulatedClock()
-    let txnCount = 0
-    const request = (_id: string, operation: string) =>
-      new Promise((resolve) => {
-        if (operation !== 'append' || ++txnCount > successCount + failureCount) return
-        resolve({ outcome: txnCount <= successCount ? 'ok' : 'failed', results: ['1', '2'] })
-      })
-    const client = { waitUntilReady: async () => {}, request } as unknown as ProgramClient
-    const random = seededRandom(1)
-    const deps = { client, workloads: new Workloads(clock, random), clock, random }
-    await new ProgramWorkload('hanging', [{ lock: 'pessimistic', commit: '2pc' }], deps).start()
+    const sentAt = await runUntilHanging(successCount, failureCount)
 
-    await clock.advance(10 * 60_000)
-
-    expect(txnCount - successCount - failureCount).toBe(limit)
+    expect(sentAt.filter((time) => time < sentAt[0]! + 10_000)).toHaveLength(limit)
   },
 )
+
+it.each([0, 100])('after %i commits, a client that hangs is sent 80 transactions in all', async (successCount) => {
+  expect(await runUntilHanging(successCount, 0)).toHaveLength(80)
+})
 
 it('a client that exits fails the run', async () => {
   const { fail } = await startWorkload('process.exit(3)')
