@@ -195,6 +195,8 @@ export function stepTargets(step: OperatorStep): readonly StoreId[] {
     // A merge waits for all peers, and keeps the checkers from replacing a lost one.
     case 'merge-into':
       return step.target.peers.map(({ storeId }) => storeId)
+    case 'merge-from':
+      return step.from.peers.map(({ storeId }) => storeId)
     default:
       return []
   }

@@ -143,6 +143,16 @@ describe('operator controller', () => {
     expect(target.status).toBe('cancelled')
   })
 
+  it("cancels a merge if a store of the target is unavailable while the source's peers still move", () => {
+    const { operators, source, target } = merging('1 2 3 4')
+    expect(source.step?.type).not.toBe('merge-into')
+
+    operators.poll(1, (id) => id !== 3)
+
+    expect(target.failureReason).toBe('store 3 is unavailable')
+    expect(source.status).toBe('cancelled')
+  })
+
   it('cancels a merge if the target changes, or another region replaces the source', () => {
     const changed = merging()
     changed.operators.onHeartbeat(placed(changed.view, 11, ['b', ''], '1 2 3', { version: 2 }), 1)
@@ -158,10 +168,10 @@ describe('operator controller', () => {
 })
 
 /** The two running operators that merge region 10, the source, into region 11. */
-function merging() {
-  const view: SampleView = sampleView(3)
+function merging(sourceStores = '1 2 3') {
+  const view: SampleView = sampleView(4)
   const operators = new OperatorController(noTelemetry())
-  const left = placed(view, 10, ['', 'b'], '1 2 3')
+  const left = placed(view, 10, ['', 'b'], sourceStores)
   const right = placed(view, 11, ['b', ''], '1 2 3')
   const base = { desc: 'merge-region', kind: 'merge', voters: [1, 2, 3], leaderCandidateIds: [] } as const
   const into: OperatorPlan = { ...base, state: left, finalStep: { type: 'merge-into', target: right.region } }

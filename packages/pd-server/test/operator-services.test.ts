@@ -288,14 +288,12 @@ describe('operators over HTTP', () => {
     const peer = right.peers[2]!
 
     it.each([
-      { fault: 'a pending peer', fields: { pendingPeers: [peer] }, isRemoved: false },
-      { fault: 'a down peer', fields: { downPeers: [{ peer, downSeconds: 600 }] }, isRemoved: false },
-      { fault: 'a peer on a store that is being removed', fields: {}, isRemoved: true },
-    ])('has $fault', async ({ fields, isRemoved }) => {
+      { fault: 'a pending peer', fields: { pendingPeers: [peer] } },
+      { fault: 'a down peer', fields: { downPeers: [{ peer, downSeconds: 600 }] } },
+    ])('has $fault', async ({ fields }) => {
       const { pd, http } = await sample()
       pd.reportRegion(report(left))
       pd.reportRegion(report(right, fields))
-      if (isRemoved) await http('DELETE', `/store/${peer.storeId}`)
 
       const response = await http('POST', '/operators', { name: 'merge-region', source_region_id, target_region_id })
 

@@ -131,7 +131,7 @@ function startOperator(pd: EmbeddedPlacementDriver, request: JsonObject): boolea
     if (!areAdjacent(source, target)) throw new HttpError(400, 'the two regions are not adjacent')
     if (keyspaceOf(pd, source) !== keyspaceOf(pd, target))
       throw new HttpError(400, 'the two regions are not in the same keyspace')
-    for (const state of [source, target]) requireHealthyPeers(pd, state)
+    for (const state of [source, target]) requireHealthyPeers(state)
     return coordinator.merge(source.region.id, target.region.id)
   }
 
@@ -205,13 +205,11 @@ function findRegion(pd: EmbeddedPlacementDriver, request: JsonObject, name: stri
 }
 
 /**
- * Rejects the merge of a region that needs a repair, as PD does (v6.1.0, server/handler.go, AddMergeRegionOperator). The
- * leader would wait for the lagging peer, and until the operator timed out, no checker could replace that peer.
+ * Rejects the merge of a region with a pending or down peer, as PD does (server/handler.go, AddMergeRegionOperator). The
+ * leader would wait for that peer, and until the operator timed out, no checker could replace it.
  */
-function requireHealthyPeers(pd: EmbeddedPlacementDriver, { region, downPeers, pendingPeers }: RegionState): void {
-  const isOnRemovedStore = region.peers.some(({ storeId }) => pd.storeRecord(storeId)?.meta.state !== 'up')
-  if (downPeers.length > 0 || pendingPeers.length > 0 || isOnRemovedStore)
-    throw new HttpError(500, `region ${region.id} has abnormal peer`)
+function requireHealthyPeers({ region, downPeers, pendingPeers }: RegionState): void {
+  if (downPeers.length > 0 || pendingPeers.length > 0) throw new HttpError(500, `region ${region.id} has abnormal peer`)
 }
 
 function requirePeerOn(peerStores: readonly StoreId[], id: StoreId): StoreId {
