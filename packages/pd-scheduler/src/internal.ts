@@ -38,7 +38,7 @@ export {
   ruleJson,
 } from './placement/rule-format.ts'
 export { groupOf, RuleIndex, ruleKey, sortedGroups, sortedRules } from './placement/rule-set.ts'
-export { isHealthyAndReplicated, placementOf, storeIds } from './region-health.ts'
+export { isHealthyAndReplicated, isRegionHealthy, placementOf, storeIds } from './region-health.ts'
 export { RegionPatrol } from './region-patrol.ts'
 export { RegionScatterer } from './region-scatterer.ts'
 export { regionScore } from './region-score.ts'

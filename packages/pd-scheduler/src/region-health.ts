@@ -8,7 +8,7 @@ import type { RegionState } from './regions/region-state.ts'
 import { countLocations } from './store-filters.ts'
 
 /** True if the region has no down or pending peers. */
-function isRegionHealthy({ downPeers, pendingPeers }: RegionState): boolean {
+export function isRegionHealthy({ downPeers, pendingPeers }: RegionState): boolean {
   return downPeers.length === 0 && pendingPeers.length === 0
 }
 

@@ -1,7 +1,14 @@
 import { equalBytes, keyInRange, type RegionId, type RegionRange, type StoreId } from '@stratakv/core'
 import { fromHex } from '@stratakv/core/internal'
 import type { RegionState } from '@stratakv/pd-scheduler'
-import { formatGoDuration, isVoter, jsonInteger, type OperatorRecord, storeIds } from '@stratakv/pd-scheduler/internal'
+import {
+  formatGoDuration,
+  isRegionHealthy,
+  isVoter,
+  jsonInteger,
+  type OperatorRecord,
+  storeIds,
+} from '@stratakv/pd-scheduler/internal'
 import * as v from 'valibot'
 import { isKeyspaceLabelRuleId } from '../keyspace-boundaries.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
@@ -208,8 +215,8 @@ function findRegion(pd: EmbeddedPlacementDriver, request: JsonObject, name: stri
  * Rejects the merge of a region with a pending or down peer, as PD does (server/handler.go, AddMergeRegionOperator). The
  * leader would wait for that peer, and until the operator timed out, no checker could replace it.
  */
-function requireHealthyPeers({ region, downPeers, pendingPeers }: RegionState): void {
-  if (downPeers.length > 0 || pendingPeers.length > 0) throw new HttpError(500, `region ${region.id} has abnormal peer`)
+function requireHealthyPeers(state: RegionState): void {
+  if (!isRegionHealthy(state)) throw new HttpError(500, `region ${state.region.id} has abnormal peer`)
 }
 
 function requirePeerOn(peerStores: readonly StoreId[], id: StoreId): StoreId {
